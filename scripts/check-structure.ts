@@ -97,7 +97,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ),
   alert: above("template tick api/definition-shapes.ts"),
   "posted-alerts": above(
-    "template alert alertmanager clients engine storage cluster topics delivery orphans auth api",
+    "template tick alert alertmanager clients engine storage cluster topics delivery orphans auth api",
   ),
   orphans: above("tick alert engine clients storage tasks topics delivery"),
   silences: above("tick alert storage cluster api/definition-shapes.ts"),

@@ -83,6 +83,9 @@ export const CheckInQuery = query({
   "max-runtime": duration(
     "The maximum duration of a run, measured from the time at which the job reports its start.",
   ),
+  output: string(
+    "Set it to `body` in the URL if the request body is the job's output. `JobFailed` then shows the end of that output, and the body is not read as a form.",
+  ),
   instance,
   label,
 });
@@ -122,6 +125,9 @@ export const CheckInDeclaration = Type.Object(
     "max-runtime": optional(Type.String({ hint: "max-runtime: 2h" })),
     "allowed-failures": optional(Type.Integer({ minimum: 0 })),
     labels: optional(map(string())),
+    email: optional(Type.String({ minLength: 1, hint: "the name of a token, as in email: nas" })),
+    "email-subject": optional(Type.String({ maxLength: 1000 })),
+    "email-success": optional(Type.String({ maxLength: 1000 })),
   },
   { additionalProperties: false },
 );

@@ -103,7 +103,11 @@ const SINCE_1_8: Sections = {
 `,
 };
 
-const SINCE_1_9: Sections = {};
+const SINCE_1_9: Sections = {
+  alert: `  # A device that keeps sending email to a revoked or expired address raises a health alert.
+  report-rejected-emails = true
+`,
+};
 
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [

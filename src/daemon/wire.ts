@@ -179,6 +179,7 @@ export async function wire(
     remoteWrite: { isUsed: false },
     rejectedWrites: new RejectedWrites(5 * milliseconds(config.alert["trouble-after"])),
     rejectedAlerts: new RejectedWrites(5 * milliseconds(config.alert["trouble-after"]), "alerts"),
+    rejectedEmails: new RejectedWrites(5 * milliseconds(config.alert["trouble-after"]), "emails"),
     udp,
     subscribing,
     sharedOverrides,
@@ -193,7 +194,7 @@ export async function wire(
   await users.caughtUp;
   const api = await openApi({ ...parts, doctor }, tls, closers);
   if (config["email-input"].enabled)
-    await (await import("./start/email-input.ts")).openEmailInput(base, api, closers);
+    await (await import("./start/email-input.ts")).openEmailInput(parts, api, closers);
   listenersOpened();
   const clicks = openClickListeners(parts, api, closers);
   openSelfMonitoring({ ...parts, clicks }, closers);

@@ -7,5 +7,7 @@ export const EMAIL_TOKEN_BYTES = 16;
 
 export const emailTokenOf = (bytes: Uint8Array): string => `kap-${bytes.toHex()}`;
 
+export const isEmailToken = (text: string): boolean => /^kap-[\da-f]{32}$/.test(text);
+
 export const withoutEmailTokens = (text: string): string =>
   text.replace(/kap-[\da-f]{32}/gi, "REDACTED");

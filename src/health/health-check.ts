@@ -9,6 +9,7 @@ export type SendKey =
   | "report-doubled-senders"
   | "report-expiring-credentials"
   | "report-lost-input"
+  | "report-rejected-emails"
   | "report-unreached"
   | "report-unusable-input"
   | "source-alerts";

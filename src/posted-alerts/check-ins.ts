@@ -31,6 +31,9 @@ const CheckIn = Type.Object({
   schedule: Type.Optional(Text),
   zone: Type.Optional(Text),
   exitCode: Type.Number(),
+  /** The end of a failed run's output, and the subject of the email that reported it. */
+  output: Type.Optional(Text),
+  subject: Type.Optional(Text),
   /** The number of failed runs in a row, and how many of them raise no alert. */
   failures: Type.Optional(Type.Number()),
   allowedFailures: Type.Optional(Type.Number()),
@@ -43,6 +46,8 @@ const CheckIn = Type.Object({
   dueMs: Type.Number(),
 });
 export type CheckIn = Static<typeof CheckIn>;
+
+export type RunResult = Pick<CheckIn, "exitCode" | "output" | "subject">;
 
 type JobName = Pick<CheckIn, "job" | "instance">;
 
@@ -77,6 +82,9 @@ const Declaration = Type.Object({
   "max-runtime": Type.Optional(Text),
   "allowed-failures": Type.Optional(Type.Number()),
   labels: Type.Optional(mapOf(Text)),
+  email: Type.Optional(Text),
+  "email-subject": Type.Optional(Text),
+  "email-success": Type.Optional(Text),
 });
 export type Declaration = Static<typeof Declaration>;
 
@@ -121,7 +129,11 @@ export interface CheckInsDeps {
   readonly reads: Pick<TopicReads, "event">;
   post(alerts: readonly PostedAlert[]): Promise<void>;
   /** The job of a firing alert has failed again at `atMs`. Every member reports that. */
-  failedAgain(state: EventState, summary: string, atMs: number): Promise<void>;
+  failedAgain(
+    state: EventState,
+    annotations: PostedAlert["annotations"],
+    atMs: number,
+  ): Promise<void>;
 }
 
 /** The status that one alert of a job has as of `atMs`. */
@@ -130,6 +142,7 @@ interface Condition {
   readonly isFiring: boolean;
   readonly atMs: number;
   readonly summary: string;
+  readonly description?: string | undefined;
 }
 
 export class CheckIns {
@@ -253,6 +266,16 @@ export class CheckIns {
     return warning;
   }
 
+  /** Like `record`, for a run that brings no settings of its own. */
+  async recordDeclared(declaration: Declaration, result: RunResult): Promise<void> {
+    const { "allowed-failures": allowedFailures = 0, instance, job, labels = {} } = declaration;
+    const run = { job, ...(instance && { instance }), labels, allowedFailures, ...result };
+    await this.record(
+      { ...run, ...scheduleOf(declaration) },
+      timeAllowedMs(declaration, this.#deps.clock.now().ms),
+    );
+  }
+
   /**
    * Records that a run has begun, and is hung after `runtimeMs`. `timing` registers an unknown job.
    * Rejects like `record`, or with `invalid`.
@@ -329,7 +352,8 @@ export class CheckIns {
       isOverdue,
       isOverdue && this.#wasDown(checkIn),
     );
-    for (const { alertname, atMs, isFiring, summary } of conditions) {
+    for (const { alertname, atMs, description, isFiring, summary } of conditions) {
+      const annotations = { summary, ...(description && { description }) };
       const alert = alertOf(checkIn, alertname);
       const id = idOf(alert);
       const state =
@@ -337,12 +361,10 @@ export class CheckIns {
       const wasFiring = state !== undefined && state.level !== OK;
       if (isForeign(alertname, state)) continue;
       if (wasFiring && isFiring && alertname === "JobFailed" && state.time.ms < atMs)
-        await this.#deps.failedAgain(state, summary, atMs);
+        await this.#deps.failedAgain(state, annotations, atMs);
       if (wasFiring === isFiring || (state?.time.ms ?? 0) >= atMs) continue;
       const starts = { ms: atMs, ns: 0 };
-      await post([
-        isFiring ? { ...alert, status: "firing", starts, annotations: { summary } } : alert,
-      ]);
+      await post([isFiring ? { ...alert, status: "firing", starts, annotations } : alert]);
     }
   }
 
@@ -376,7 +398,9 @@ function conditionsOf(
   wasDown: boolean,
 ): readonly Condition[] {
   const { atMs, dueMs, exitCode, instance, isAwaited, job: name } = checkIn;
-  const { allowedFailures = 0, failures = 0 } = checkIn;
+  const { allowedFailures = 0, failures = 0, output, subject } = checkIn;
+  const cause =
+    subject === undefined ? `exit code ${exitCode}` : `the report ${JSON.stringify(subject)}`;
   const hung = isHung(checkIn, nowMs) ? checkIn.start : undefined;
   const job = instance ? `${name} on ${instance}` : name;
   const since = `since ${isAwaited ? "it was declared at " : ""}${formatSeconds(atMs)}`;
@@ -384,7 +408,8 @@ function conditionsOf(
     alertname: "JobFailed",
     isFiring: exitCode !== 0,
     atMs,
-    summary: `${job} failed with exit code ${exitCode}${allowedFailures > 0 ? `, ${failures} times in a row` : ""}`,
+    summary: `${job} failed with ${cause}${allowedFailures > 0 ? `, ${failures} times in a row` : ""}`,
+    description: output,
   };
   // A tolerated failure is no success, so it resolves nothing either.
   const isTolerated = exitCode !== 0 && (failures || 1) <= allowedFailures;

@@ -15,6 +15,7 @@ export interface PostedAlertFeature {
   readonly checkIns: Pick<
     CheckIns,
     | "record"
+    | "recordDeclared"
     | "start"
     | "delete"
     | "list"

@@ -62,6 +62,12 @@ export const PAGER_LABEL_LENGTH_MAX = 250;
 /** A larger body of a check-in is the job's output, and is ignored. */
 export const CHECK_IN_FORM_BYTES_MAX = 64 * 1024;
 
+/** With `output=body`, a larger body of a check-in is ignored. */
+export const CHECK_IN_OUTPUT_BYTES_MAX = 1024 * 1024;
+
+/** So many characters from the end of a failed job's output are kept. */
+export const CHECK_IN_OUTPUT_LENGTH_MAX = 2_000;
+
 /** Maximum jobs that check in. */
 export const CHECK_INS_MAX = 10_000;
 

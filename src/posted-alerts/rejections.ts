@@ -30,6 +30,16 @@ export function recentRejections(
   return newestFirst(table).filter(({ atMs }) => nowMs - atMs < SHOWN_MS);
 }
 
+/** Anybody can send to a wrong address, so such senders get at most half of the places. */
+export function hasRoomForStranger(
+  table: SharedTable<Rejection>,
+  sender: string,
+  nowMs: number,
+): boolean {
+  const recent = recentRejections(table, nowMs);
+  return recent.length < REJECTED_SENDERS_MAX / 2 || recent.some((one) => one.sender === sender);
+}
+
 /** A repeated reason is saved once a minute. Rejects with `SharedRecordError` or `StorageError`. */
 export async function saveRejection(
   table: SharedTable<Rejection>,

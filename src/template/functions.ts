@@ -67,6 +67,19 @@ export const BUILTINS: TemplateFunctions = {
   urlquery: fn(0, MANY, (args) => escapeQuery(sprint(args))),
 };
 
+/** Comparisons for JSON data, which does not distinguish integers from floats. */
+export const JSON_COMPARISONS: TemplateFunctions = Object.fromEntries(
+  Object.entries(BUILTINS)
+    .filter(([name]) => ["eq", "ne", "lt", "le", "gt", "ge"].includes(name))
+    .map(([name, { min, max, call }]) => [name, fn(min, max, (args) => call(promoted(args)))]),
+);
+
+/** Converts the integers to floats, if there is a float among the values. */
+function promoted(values: readonly unknown[]): readonly unknown[] {
+  if (!values.some((value) => kindOf(value).kind === "float")) return values;
+  return values.map((value) => (isInt(value) ? new GoFloat(Number(value)) : value));
+}
+
 /** Additional functions for alert details and inline body templates. `json` appends a newline. */
 export const JSON_FUNCTIONS: TemplateFunctions = {
   json: fn(1, 1, ([value]) => new SafeJs(`${writeJson(value, 0)}\n`)),

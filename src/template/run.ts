@@ -37,7 +37,12 @@ export interface Program {
   /**
    * Executes the main template with values for its predefined variables. Throws `TemplateError`.
    */
-  run(data: unknown, variables?: readonly unknown[]): string;
+  run(data: unknown, variables?: readonly unknown[], budget?: StepBudget): string;
+}
+
+/** Makes several executions share the limit on steps. Their output counts too. */
+export interface StepBudget {
+  spent: number;
 }
 
 export interface ProgramSource {
@@ -75,6 +80,8 @@ type EvaluateCommand = (frame: Frame, dot: unknown, final: unknown) => unknown;
 const NONE: unique symbol = Symbol("no value piped in");
 /** A function that takes or returns a string costs one step for every 512 characters. */
 const STEP_CHARACTERS_LOG2 = 9;
+/** With a `StepBudget`, output costs one step for every 32 characters. */
+const STEP_OUTPUT_LOG2 = 5;
 
 class Compiler {
   readonly #input: ProgramSource;
@@ -93,12 +100,14 @@ class Compiler {
     }
     const main = this.#bodies.get(this.#input.name) ?? (() => "next" as const);
     return {
-      run(data, variables = []) {
-        const frame: Frame = { out: "", steps: 0, depth: 0, variables: [data, ...variables] };
+      run(data, variables = [], budget) {
+        const steps = budget?.spent ?? 0;
+        const frame: Frame = { out: "", steps, depth: 0, variables: [data, ...variables] };
         try {
           main(frame, data);
         } finally {
-          work.charge(frame.steps);
+          work.charge(frame.steps - steps);
+          if (budget) budget.spent = frame.steps + (frame.out.length >> STEP_OUTPUT_LOG2);
         }
         return frame.out;
       },

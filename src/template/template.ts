@@ -9,7 +9,7 @@
 import { BUILTINS, type TemplateFunctions } from "./functions.ts";
 import { escapeTrees } from "./html/html-escape.ts";
 import { parseTrees } from "./parse.ts";
-import { compileProgram } from "./run.ts";
+import { compileProgram, type StepBudget } from "./run.ts";
 import { TemplateError, type TemplateErrorDetail } from "./template-error.ts";
 
 export interface Template {
@@ -17,7 +17,7 @@ export interface Template {
    * `variables` holds the values of the predefined variables. Throws `TemplateError` if the data
    * does not fit the template or a limit is exceeded.
    */
-  render(data: unknown, variables?: readonly unknown[]): string;
+  render(data: unknown, variables?: readonly unknown[], budget?: StepBudget): string;
 }
 
 export interface TemplateOptions {
@@ -72,7 +72,7 @@ export function parseTextTemplate(source: string, options: TemplateOptions = {})
   const functions = { ...BUILTINS, ...options.functions };
   const trees = parseTrees(name, source, new Set(Object.keys(functions)), options.variables);
   const program = compileProgram({ name, source, trees, functions });
-  return { render: (data, variables) => program.run(data, variables) };
+  return { render: (data, variables, budget) => program.run(data, variables, budget) };
 }
 
 /** Parses a template with contextual HTML escaping. */
@@ -82,5 +82,5 @@ export function parseHtmlTemplate(source: string, options: TemplateOptions = {})
   const parsed = parseTrees(name, source, new Set(Object.keys(functions)));
   const trees = escapeTrees(name, source, parsed);
   const program = compileProgram({ name, source, trees, functions });
-  return { render: (data) => program.run(data) };
+  return { render: (data, _variables, budget) => program.run(data, [], budget) };
 }

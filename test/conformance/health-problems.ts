@@ -125,6 +125,7 @@ export const PROBLEMS = {
     return new OverloadCheck({ ...sources, isOverloaded: () => true }).check(0);
   },
   rejectedAlerts: () => rejections("alerts"),
+  rejectedEmails: () => rejections("emails"),
   rejectedWrites: () => rejections("points"),
   rotas() {
     const gap = { rota: "ops", says: "Nobody is on call", from: 0, until: 3_600_000 };

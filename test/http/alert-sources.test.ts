@@ -36,6 +36,27 @@ test.each([
   expect((await checkIn(query, body)).warning).toContain("counts as a success");
 });
 
+test("with output=body, the body is no form, and its end is kept as plain text", async () => {
+  const body = `exit=0&${"a".repeat(100_000)}\r\n\x1b[31mdisk\0 full\x1b[0m\n`;
+  expect(await checkIn("every=1d&exit=1&output=body", body)).toMatchObject({
+    exit: 1,
+    warning: "",
+    outputEnd: `…${"a".repeat(1989)}\ndisk full`,
+  });
+});
+
+test.each([
+  ["exit=1&output=body", "a".repeat(2e6), "the output is ignored: request body is too large"],
+  ["exit=1&output=text", "a", '"output" is ignored'],
+  ["exit=1", "output=body", '"output" is ignored'],
+])(
+  "a check-in with %s counts without its output, and gets a warning",
+  async (query, body, text) => {
+    const { exit, outputEnd, warning } = await checkIn(`every=1d&${query}`, body);
+    expect([exit, outputEnd, warning]).toEqual([1, undefined, expect.stringContaining(text)]);
+  },
+);
+
 test("an unknown parameter of a check-in gets a warning", async () => {
   expect((await checkIn("every=1d&exitcode=1")).warning).toContain('"exitcode" is ignored');
 });

@@ -89,6 +89,25 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     site.call(async ({ tasks }) => expect(tasks.checkIns.list()[0].isAwaited).toBeUndefined(), 0);
   });
 
+  test("JobFailed shows the output of the last failed run, also after a kill", () => {
+    const site = new RoutedCluster(members, FILE);
+    const fail = (result, member) => {
+      const run = { job: "backup", labels: {}, exitCode: 1, ...result };
+      site.call(({ tasks }) => tasks.checkIns.record(run, 86_400_000), member);
+    };
+    const shown = () =>
+      site.call(async ({ tasks }) => (await tasks.openAlerts.all())[0].state.fields.description);
+    fail({ output: "disk full" }, 0);
+    expect(site.at(20).received[0].group.alerts[0].annotations.description).toBe("disk full");
+    fail({ output: "no route" }, 1);
+    killAll(site.at(40));
+    site.at(100);
+    expect(shown()).toBe("no route");
+    fail({}, 2);
+    site.at(120);
+    expect(shown()).toBeUndefined();
+  });
+
   test("new labels in a declaration do not resolve the alert of a failed job", () => {
     const site = new RoutedCluster(members, FILE);
     const run = { job: "backup", labels: {}, exitCode: 1 };

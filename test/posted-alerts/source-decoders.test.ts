@@ -1,13 +1,29 @@
 import { describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import { isUnexpected } from "#http/errors.ts";
 import { decodeWebhook } from "#http/sources/webhook.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { EVENT_TYPES } from "#posted-alerts/sources/aws-event-types.ts";
 import { fromEmail, readEmail } from "#posted-alerts/sources/email.ts";
 import { completed } from "#posted-alerts/sources/intake.ts";
 import { mappingOf } from "#posted-alerts/sources/mapping.ts";
 import { confirmSubscription } from "#posted-alerts/sources/sns-subscription.ts";
 import fc from "#test/support/fc.ts";
-import { alarm, azure, datadog, example, google, sentry, sns, TOPIC } from "./source-samples.ts";
+import {
+  alarm,
+  alarmEvent,
+  awsBackup,
+  awsEvent,
+  azure,
+  azureEvent,
+  budget,
+  datadog,
+  example,
+  google,
+  sentry,
+  sns,
+  TOPIC,
+} from "./source-samples.ts";
 
 const NOW = 1.7e12;
 const clock = new VirtualClock({ ms: NOW, ns: 0 });
@@ -82,6 +98,131 @@ describe("clouds", () => {
       severity: "warning",
       lifetimeMs: 300_000,
       messageId: undefined,
+    });
+  });
+});
+
+describe("events of AWS", () => {
+  const glue = (detail, more?) => awsEvent("Glue Job State Change", detail, 0, more);
+
+  test.each([
+    [
+      glue({ jobName: "etl", state: "FAILED", message: "No memory\nat x" }),
+      "etl FAILED: No memory",
+    ],
+    [awsEvent("GuardDuty Finding", { id: "1f", title: "A port is probed" }), "A port is probed"],
+    [
+      awsEvent("New Type", { status: "OK" }, 0, { resources: ["arn:aws:ec2:r:1:instance/i-1"] }),
+      "instance/i-1 OK",
+    ],
+    [awsBackup("vol-1", "FAILED"), "volume/vol-1 FAILED"],
+  ])("event %# fires, and its summary ends with %p", (body, title) => {
+    const { annotations, labels, status } = first(body);
+    expect([status, annotations.summary]).toEqual(["firing", `${labels.alertname}: ${title}`]);
+  });
+
+  test("a known type only gains a label, and an unknown one keeps its identity", () => {
+    expect(first(glue({ jobName: "etl" })).labels).toEqual({
+      alertname: "Glue Job State Change",
+      resource: "alerts",
+      account: "123456789012",
+      region: "eu-west-1",
+      source: "sns",
+      severity: "critical",
+      subject: "etl",
+    });
+    expect(first(awsEvent("New Type", { id: "1" })).key).toBe(`${TOPIC}/alerts/New Type`);
+  });
+
+  test("jobs with one name in two accounts have different identities and labels", () => {
+    const other = first(glue({ jobName: "etl" }, { account: "2" }));
+    expect(other.key).not.toBe(first(glue({ jobName: "etl" })).key);
+    expect(other.labels.subject).toBe("etl 2");
+  });
+
+  test("a recovery that does not name its whole subject fires", () => {
+    const detail = { "check-name": "Limits", resource_id: "", status: "OK" };
+    const body = awsEvent("Trusted Advisor Check Item Refresh Notification", detail);
+    expect([first(body).status, first(glue({ state: "SUCCEEDED" })).status]).toEqual([
+      "firing",
+      "firing",
+    ]);
+  });
+
+  test("an alarm keeps the labels of an event, and gets the texts and link of an alarm", () => {
+    const metrics = [{ metricStat: { metric: { dimensions: { InstanceId: "i-1" } } } }];
+    const configuration = { description: "CPU is high", metrics };
+    expect(first(alarmEvent("HighCPU", "ALARM", 0, { configuration }))).toMatchObject({
+      labels: {
+        alertname: "CloudWatch Alarm State Change",
+        source: "sns",
+        dimension: "InstanceId=i-1",
+      },
+      annotations: { summary: "HighCPU: CPU is high", description: "Threshold Crossed" },
+      url: first(alarm(true)).url,
+    });
+    expect(decode(alarmEvent("HighCPU", "INSUFFICIENT_DATA")).reports).toEqual([]);
+  });
+
+  test("an alarm on many time series names the one that fires", () => {
+    const more = { AlarmContributorId: "1f", AlarmContributorAttributes: { InstanceId: "i-2" } };
+    expect(first(alarm(true, 0, { ...more, Trigger: {} }))).toMatchObject({
+      labels: { resource: "InstanceId=i-2" },
+      annotations: { summary: "HighCPU (InstanceId=i-2)" },
+    });
+  });
+
+  test("the manual lists every known type with its identifying fields and its recovery", () => {
+    const rows = readFileSync("docs/alert-sources.md", "utf8").split("\n");
+    for (const [name, { recovered = [], subject }] of EVENT_TYPES) {
+      const row = rows.find((one) => one.startsWith("| ") && one.includes(name));
+      for (const word of [subject, recovered].flat()) expect(row).toContain(`\`${word}\``);
+    }
+  });
+});
+
+describe("Azure", () => {
+  const health = (currentHealthStatus, previousHealthStatus) => ({
+    currentHealthStatus,
+    previousHealthStatus,
+  });
+
+  test.each([
+    ["Active", { trackingId: "A", stage: "Planned" }, "firing"],
+    ["Active", { trackingId: "A", stage: "Complete" }, "resolved"],
+    ["Resolved", { trackingId: "A", stage: "RCA" }, "resolved"],
+    ["Updated", health("Available", "Unavailable"), "resolved"],
+    ["Active", health("Available", "Available"), "firing"],
+    ["Resolved", health("Unavailable", "Unavailable"), "firing"],
+    ["Resolved", { title: "Another kind of activity" }, "firing"],
+  ])("the status %s with %j is %s", (status, properties, expected) => {
+    expect(first(azureEvent({ status, properties })).status).toBe(expected);
+  });
+
+  test("the test message of Service Health fires, although it is an all-clear", () => {
+    const body = azureEvent({ status: "Resolved", properties: { trackingId: "TEST" } }, 0, {
+      alertRule: "test-health",
+      alertTargetIDs: ["/subscriptions/11111111-1111-1111-1111-111111111111"],
+    });
+    expect(first(body)).toMatchObject({ status: "firing", lifetimeMs: 300_000 });
+  });
+
+  test("a budget is a warning, but another alert without a severity stays critical", () => {
+    expect(first(budget("Shop")).labels).toMatchObject({
+      alertname: "CostAlerts",
+      budget: "Shop",
+      severity: "warning",
+    });
+    expect(first(azureEvent(null, 0, { severity: null })).severity).toBe("critical");
+  });
+
+  test("a Prometheus rule keeps its annotations", () => {
+    const annotations = { summary: "Pods crash", runbook_url: "https://wiki.test/a" };
+    const body = azureEvent({ annotations, expressionValue: "7" }, 0, { description: "Restarts" });
+    expect(first(body).annotations).toEqual({
+      ...annotations,
+      description: "Restarts",
+      value: "7",
     });
   });
 });
@@ -165,6 +306,46 @@ describe("definitions", () => {
     expect(decode("a=b", definition).error).toStartWith("the body is not JSON");
   });
 
+  test("any JSON number compares with an integer and with a float, and prints as before", () => {
+    const operators = ["gt", "ge", "lt", "le", "eq", "ne"];
+    const compared = (limit) => operators.map((one) => `{{ ${one} .n ${limit} }}`).join();
+    const definition = { id: "x", name: compared("90"), summary: compared("90.0") };
+    const number = fc.oneof(
+      fc.integer({ min: 88, max: 92 }),
+      fc.double({ noNaN: true, noDefaultInfinity: true }),
+      fc.bigInt(),
+    );
+    fc.assert(
+      fc.property(number, (n) => {
+        const { annotations, labels } = first(`{"n": ${n}}`, definition);
+        const expected = [n > 90, n >= 90, n < 90, n <= 90, Number(n) === 90, Number(n) !== 90];
+        expect([labels.alertname, annotations.summary]).toEqual(Array(2).fill(expected.join()));
+      }),
+    );
+    const body = '{"a": 12345678, "b": 9007199254740993}';
+    const name = "{{ .a }} {{ .b }} {{ eq .b 9007199254740992 }}";
+    expect(first(body, { id: "x", name }).labels.alertname).toBe("12345678 9007199254740993 false");
+  });
+
+  test.each([
+    ["steps", "{{ range 400000 }}{{ end }}x", 2],
+    ["output", "{{ $body.text }}", 32],
+  ])("the limit on a template's %s covers all alerts of a request", (_name, summary, count) => {
+    const body = { text: "a".repeat(1e6), all: Array(1000).fill({}) };
+    const { error, reports } = decode(body, { id: "x", alerts: "all", name: "A", summary });
+    expect(error).toContain("too long");
+    expect(reports.map(({ labels }) => labels.alertname)).toEqual([
+      ...Array(count).fill("A"),
+      "AlertSourceError",
+    ]);
+  });
+
+  test("1,000 ordinary alerts are within the limit, in every request", () => {
+    const definition = example("datadog");
+    const body = Array(1000).fill({ ...datadog(true), text: "a".repeat(4000) });
+    for (let i = 0; i < 8; i++) expect(decode(body, definition).error).toBeUndefined();
+  });
+
   test("a sender's text is not a template, and only HTTP URLs become links", () => {
     expect(
       first({ n: "{{ 1 }}", u: "javascript:x" }, { id: "x", name: "{{ .n }}", url: "{{ .u }}" }),
@@ -186,6 +367,9 @@ test("a body with any one value replaced gives named alerts or a clear error", (
     [alarm(true)],
     [sns("a")],
     [azure(true)],
+    [budget("a")],
+    [alarmEvent("a", "ALARM")],
+    [awsBackup("a", "FAILED")],
     [google(true)],
     [datadog(true), example("datadog")],
     [sentry(true), example("sentry")],
@@ -242,6 +426,28 @@ describe("email", () => {
       "<style>p{}</style><h1>Zu heiß</h1><script>x</script><table><tr><td>a</td><td>&lt;b</td></tr></table>",
     );
     expect(fields).toMatchObject({ subject: "Lüfter", text: "Zu heiß\na\n<b" });
+  });
+
+  test.each([
+    ["US-ASCII", "utf8"],
+    ['"ANSI_X3.4-1968"', "utf8"],
+    ["us-ascii", "latin1"],
+    ["iso-8859-1", "latin1"],
+  ])("text that is declared as %s, and is encoded as %s, keeps its accents", async (name, real) => {
+    const text = "Verträge, charset=us-ascii";
+    const body = Buffer.from(text, real).toString("latin1");
+    expect((await read(`Content-Type: text/plain;\r\n charset=${name}`, body)).fields.text).toBe(
+      text,
+    );
+  });
+
+  test.each([
+    ['<a href="u">a</a> <a href="v">v</a>', "a [u] v"],
+    ['<a href="u"><b><a href="v">a</a></b></a>', "a [v] [u]"],
+    ["<ol><li>a<ul><li>b</li></ul></li></ol>", "1. a\n    * b"],
+    [`${"<ul><li>".repeat(40)}a<br>b`, "* * * * a\n         b"],
+  ])("links and lists %# become text, and only four levels are indented", async (html, text) => {
+    expect((await read("Content-Type: text/html", html)).fields.text).toBe(text);
   });
 
   test("deeply nested HTML still raises its alert", async () => {

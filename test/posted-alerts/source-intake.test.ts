@@ -7,6 +7,7 @@ import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import fc from "#test/support/fc.ts";
 import { repeats } from "#test/support/tier.ts";
 import { alarm, azure, datadog, example, google, sentry, sns } from "./source-samples.ts";
+import { intakeDeps } from "./source-site.ts";
 
 const routes = (integration) => `
 route: {receiver: team, group_wait: 1s, group_interval: 5s, repeat_interval: 100h}
@@ -19,23 +20,13 @@ function open(members, definition?) {
     1,
     2,
   );
-  const submit = (body, { clock, membership, tasks }) => {
+  const submit = (body, server) => {
     const { reports } = decodeWebhook(
       JSON.stringify(body),
       new Headers(),
-      definition && mappingOf(definition, clock),
+      definition && mappingOf(definition, server.clock),
     );
-    return submitReports(
-      reports,
-      {},
-      {
-        clock,
-        membership,
-        receivedAlerts: tasks.receivedAlerts,
-        records: tasks.definitions.records,
-        alertmanagerStats: { received: {} },
-      },
-    );
+    return submitReports(reports, {}, intakeDeps(server));
   };
   return {
     site,

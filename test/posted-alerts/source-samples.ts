@@ -93,3 +93,50 @@ const FILES = stepsOf(readFileSync("docs/alert-sources.md", "utf8"));
 export const exampleText = (id) => FILES.find(({ file }) => file?.endsWith(`/${id}.yaml`)).text;
 export const example = (id) =>
   decodeNamedFile({ path: `${id}.yaml`, stem: id, content: exampleText(id) });
+
+/** An event of EventBridge, in its SNS envelope. */
+export const awsEvent = (type, detail, second = 0, more = {}) =>
+  sns(
+    {
+      "detail-type": type,
+      account: "123456789012",
+      region: "eu-west-1",
+      time: iso(second),
+      resources: [],
+      detail,
+      ...more,
+    },
+    { MessageId: JSON.stringify([detail, second, more]) },
+  );
+
+export const alarmEvent = (alarmName, value, second = 0, more = {}) =>
+  awsEvent(
+    `CloudWatch Alarm ${more.alarmContributor ? "Contributor " : ""}State Change`,
+    { alarmName, state: { value, reason: "Threshold Crossed", timestamp: iso(second) }, ...more },
+    second,
+    { resources: [`arn:aws:cloudwatch:eu-west-1:123456789012:alarm:${alarmName}`] },
+  );
+
+export const awsBackup = (volume, state, second = 0) =>
+  sns(`A backup job ended. Resource ARN : arn:aws:ec2:eu-west-1:1:volume/${volume}. Job : 1`, {
+    Subject: "Notification from AWS Backup",
+    MessageId: `${volume} ${second}`,
+    MessageAttributes: { EventType: { Value: "BACKUP_JOB" }, State: { Value: state } },
+  });
+
+/** An Azure alert that has the condition `Fired`, whatever it reports. */
+export const azureEvent = (alertContext, second = 0, essentials = {}) => ({
+  schemaId: "azureMonitorCommonAlertSchema",
+  data: {
+    essentials: { ...azure(true, second).data.essentials, ...essentials },
+    alertContext,
+  },
+});
+
+export const budget = (BudgetName, second = 0) =>
+  azureEvent({ AlertData: { BudgetName, Scope: "/subscriptions/s1/" } }, second, {
+    monitoringService: "CostAlerts",
+    alertRule: null,
+    severity: null,
+    alertTargetIDs: null,
+  });

@@ -98,6 +98,7 @@ export function wireMember(ports: TestPorts): WiredMember {
       udp: noListeners,
       rejectedWrites: new RejectedWrites(quietMs),
       rejectedAlerts,
+      rejectedEmails: new RejectedWrites(quietMs, "emails"),
       clicks: { problems: () => [] },
     };
     openSelfMonitoring(parts, closers);

@@ -2,9 +2,11 @@
 
 import { CheckInDeclaration } from "#api/alert-sources.ts";
 import type { JsonRecord } from "#definitions/json.ts";
+import { isEmailToken } from "#domain/email-tokens.ts";
 import { readShape } from "#lib/formats/schema-error.ts";
 import { runtimeAllowedMs, timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
-import { keyOf } from "#posted-alerts/check-ins.ts";
+import { type Declaration, keyOf } from "#posted-alerts/check-ins.ts";
+import { regexError } from "#tick/lambda/regex.ts";
 import { checkEach, type DefinitionStore } from "../store.ts";
 
 export const checkIn: DefinitionStore = {
@@ -14,7 +16,9 @@ export const checkIn: DefinitionStore = {
     checkEach(
       "check-in",
       draft,
-      (body) => errorOf(body, clock.now().ms) ?? owners?.missing("declared check-ins"),
+      (body) =>
+        errorOf(body, clock.now().ms) ??
+        owners?.missing(body["email"] ? "check-ins by email" : "declared check-ins"),
     ),
   async set({ key, body, isAtomic }, { checkIns }) {
     if (body !== undefined) await checkIns.declare(readShape(CheckInDeclaration, body));
@@ -33,5 +37,18 @@ function errorOf(body: JsonRecord, nowMs: number): string | undefined {
   if (every !== undefined && zone !== undefined) return "zone works only with schedule";
   timeAllowedMs(declared, nowMs);
   if (declared["max-runtime"] !== undefined) runtimeAllowedMs(declared["max-runtime"]);
+  return emailErrorOf(declared);
+}
+
+function emailErrorOf(declared: Declaration): string | undefined {
+  if (isEmailToken(declared.email?.toLowerCase().replace(/@.*/, "") ?? ""))
+    return "email must be the name of the token, and not its secret address";
+  for (const key of ["email-subject", "email-success"] as const) {
+    const pattern = declared[key];
+    if (pattern === undefined) continue;
+    if (declared.email === undefined) return `${key} works only with email`;
+    const error = regexError(pattern);
+    if (error !== undefined) return `${key}: ${error}`;
+  }
   return undefined;
 }

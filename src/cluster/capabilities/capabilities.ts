@@ -130,6 +130,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   ],
   "alert sources",
   ["holidays of rotas", "own contact methods", "paging a rota", "route-key route.level"],
+  "check-ins by email",
 ];
 
 /**

@@ -122,6 +122,9 @@ export const alert = defineSection({
     "report-stale-data": flag(false, {
       doc: "Make the daily summary (see `report-unreached`) list firing alerts that have had no data for a week. With this setting, `report-lost-input` also applies to stream rules that use `.missingData('resolve', DURATION)`.",
     }),
+    "report-rejected-emails": flag(false, {
+      doc: "Send a health alert when emails to a revoked, expired or unknown token keep being rejected. If false, the alert is listed but notifies nobody.",
+    }),
     "disk-free-min": text("256m", {
       numbers: true,
       doc: "Raise a health alert when free disk space falls below this size. Give bytes, or a number with the suffix k, m or g.",

@@ -2,18 +2,25 @@
 
 import { ConfigError } from "#config/config-error.ts";
 import { splitAddress } from "#config/sections/shared.ts";
+import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { HttpServices } from "#http/services.ts";
 import { noteRejection } from "#http/sources/rejections.ts";
 import { emailTls } from "#http/tls.ts";
 import { binding } from "#lib/bind-error.ts";
 import type { Closers } from "#lib/closers.ts";
 import { keepReloading } from "#lib/reloading.ts";
+import { hasRoomForStranger, rejectionRecords } from "#posted-alerts/rejections.ts";
 import { mailboxOf } from "#posted-alerts/sources/mailbox.ts";
 import { listenSmtp, type Mailbox } from "#posted-alerts/sources/smtp-listener.ts";
 import type { Base } from "./base.ts";
 
+interface EmailInputDeps {
+  readonly base: Base;
+  readonly rejectedEmails: RejectedWrites;
+}
+
 export async function openEmailInput(
-  { certificates, config }: Base,
+  { base: { certificates, config }, rejectedEmails }: EmailInputDeps,
   services: HttpServices,
   closers: Closers,
 ): Promise<void> {
@@ -28,8 +35,14 @@ export async function openEmailInput(
   const mailbox = mailboxOf({
     ...services,
     tokens: services.users.tokens,
-    teamOfSource: (key) =>
-      services.transactions.services.owners.teamOf({ kind: "alert-source", key }),
+    teamOf: (definition) => services.transactions.services.owners.teamOf(definition),
+    async noteRefusedAddress(client, reason) {
+      const { clock, records } = services;
+      rejectedEmails.record("denied", client, reason, clock.monoMs());
+      log.warn("refused an email", { host: client, err: reason });
+      if (hasRoomForStranger(records.of(rejectionRecords), client, clock.now().ms))
+        await noteRejection(client, `the recipient of its email is refused: ${reason}`, services);
+    },
     noteRejection: (sender, reason) => noteRejection(sender, reason, services),
   });
   const listener = await binding("tcp", address, () =>

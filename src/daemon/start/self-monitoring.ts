@@ -82,6 +82,7 @@ export interface MonitoredComponents extends Features {
   readonly udp: Pick<PointInputs, "statistics">;
   readonly rejectedWrites: RejectedWrites;
   readonly rejectedAlerts: RejectedWrites;
+  readonly rejectedEmails: RejectedWrites;
   readonly clicks: Pick<ClickListeners, "problems">;
 }
 
@@ -158,6 +159,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     noisyRules: () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"]),
     overload: overloadCheck(parts),
     rejectedAlerts: (nowMs) => parts.rejectedAlerts.check(nowMs),
+    rejectedEmails: (nowMs) => parts.rejectedEmails.check(nowMs),
     rejectedWrites: rejectedWriteCheck(parts),
     rotas: (nowMs) => rotas.check(nowMs),
     silentInputs: () => unlessSilentMember(ruleInputs().silent),

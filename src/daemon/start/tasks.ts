@@ -242,8 +242,8 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
     reads: delivery.topicReads,
     deletedState,
     post: (posted) => receivedAlerts.take(posted),
-    async failedAgain(state, summary, atMs) {
-      await receivedAlerts.edit([state.id], (alert) => ({ ...alert, annotations: { summary } }));
+    async failedAgain(state, annotations, atMs) {
+      await receivedAlerts.edit([state.id], (alert) => ({ ...alert, annotations }));
       await features.acks.failedAgain({ topic: RULES_TOPIC, id: state.id }, state, atMs);
     },
   });

@@ -21,6 +21,9 @@ export const checkIn: KindDescriptor = {
       "max-runtime",
       "allowed-failures",
       "labels",
+      "email",
+      "email-subject",
+      "email-success",
     ],
     decode: ({ path, stem, content }) => ({ job: stem, ...readOncall(path, content) }),
     fileName: ({ name }, names) => names.ofId(name.replace("/", ".")),
@@ -38,7 +41,8 @@ export const checkIn: KindDescriptor = {
 /** Accepts the API's JSON or a file. Unknown keys are passed on for the server to reject. */
 function checkInOf(given: JsonRecord): Definition {
   const { job, instance, every, schedule, zone, grace, labels, ...others } = given;
-  const { "max-runtime": runtime, "allowed-failures": failures, ...unknownKeys } = others;
+  const { "max-runtime": runtime, "allowed-failures": failures, ...rest } = others;
+  const { email, "email-subject": subject, "email-success": success, ...unknownKeys } = rest;
   const known = {
     job,
     instance,
@@ -49,6 +53,9 @@ function checkInOf(given: JsonRecord): Definition {
     "max-runtime": runtime,
     "allowed-failures": failures,
     labels: sortedDeep(labels),
+    email,
+    "email-subject": subject,
+    "email-success": success,
   };
   const isSet = (value: unknown): boolean =>
     value != null && value !== "" && !Bun.deepEquals(value, {});

@@ -23,7 +23,7 @@ import {
   missedRecipients,
   unconfiguredHandlers,
 } from "./receivers.ts";
-import { rejectedAlerts, rejectedWrites } from "./rejected-writes.ts";
+import { rejectedAlerts, rejectedEmails, rejectedWrites } from "./rejected-writes.ts";
 import { rotas } from "./rotas.ts";
 import { lostInputs, silentInputs, unusableInputs } from "./rule-inputs.ts";
 import { silentMember } from "./silent-member.ts";
@@ -67,6 +67,7 @@ export const HEALTH_CHECKS = {
   failingSeries,
   overload,
   rejectedAlerts,
+  rejectedEmails,
   dailySummary,
   unusableInputs,
   lostInputs,

@@ -29,6 +29,19 @@ export const rejectedAlerts: HealthCheck = {
   delay: "trouble-after",
 };
 
+export const rejectedEmails: HealthCheck = {
+  alerts: [
+    {
+      id: "input:rejected-emails:CAUSE",
+      fires:
+        "[Emails](alert-sources.md#email) to a revoked, expired or unknown token keep being rejected.",
+      advice: "give the sender a valid address",
+    },
+  ],
+  sentWith: ["report-rejected-emails"],
+  delay: "trouble-after",
+};
+
 const CAUSES = {
   invalid: "because of invalid data",
   "too-large": "because they are too large",
@@ -38,6 +51,7 @@ const CAUSES = {
 const SUBJECTS = {
   points: { name: "rejected", noun: "Writes" },
   alerts: { name: "rejected-alerts", noun: "Posted alerts" },
+  emails: { name: "rejected-emails", noun: "Emails" },
 } as const;
 
 export type RejectionCause = keyof typeof CAUSES;

@@ -4,7 +4,8 @@ import { CheckInQuery } from "#api/alert-sources.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
-import { CHECK_IN_FORM_BYTES_MAX } from "#posted-alerts/limits.ts";
+import { outputEnd } from "#posted-alerts/job-output.ts";
+import { CHECK_IN_FORM_BYTES_MAX, CHECK_IN_OUTPUT_BYTES_MAX } from "#posted-alerts/limits.ts";
 import { badRequest } from "../errors.ts";
 import { readBody } from "../middleware/body.ts";
 import { queryReader } from "../middleware/validate.ts";
@@ -14,12 +15,21 @@ const NAMES = Object.keys(CheckInQuery.properties);
 const readQuery = queryReader(CheckInQuery);
 
 const WARNING_LENGTH_MAX = 200;
+const OUTPUT_IGNORED =
+  'the parameter "output" is ignored; add output=body to the URL, and send the output as the body';
+
+interface CheckInRequest extends CheckInQuery {
+  readonly warning: string;
+  /** The end of the job's output. */
+  readonly outputEnd?: string;
+}
 
 /** The query takes precedence over the body. Throws 400. */
 export async function readCheckIn(
   { request, search }: RouteRequest,
   nowMs: number,
-): Promise<CheckInQuery & { readonly warning: string }> {
+): Promise<CheckInRequest> {
+  if (search.get("output") === "body") return withOutput(request, search);
   const form = await formOf(request);
   // The body may be a job's output that only looks like a form, so it never fails the request.
   const errors = form.map((entry) => errorOf(new URLSearchParams([...search, entry]), nowMs));
@@ -28,8 +38,22 @@ export async function readCheckIn(
   const invalid = errors.find(Boolean)?.slice(0, WARNING_LENGTH_MAX);
   const warning = invalid
     ? `a part of the body is ignored: ${invalid}`
-    : warningOf(all, isBodyIgnored);
+    : warningOf(all, isBodyIgnored) || (all.has("output") ? OUTPUT_IGNORED : "");
   return { ...readQuery(all), warning };
+}
+
+/** The run counts even if its output cannot be read. */
+async function withOutput(request: Request, search: URLSearchParams): Promise<CheckInRequest> {
+  const query = readQuery(search);
+  const warning = search.has("exit")
+    ? warningOf(search, false)
+    : "exit is missing, so the run counts as a success; add exit=CODE to the URL";
+  try {
+    const text = new TextDecoder().decode(await readBody(request, CHECK_IN_OUTPUT_BYTES_MAX));
+    return { ...query, warning, outputEnd: outputEnd(text) };
+  } catch (error) {
+    return { ...query, warning: warning || `the output is ignored: ${errorMessage(error)}` };
+  }
 }
 
 /** Returns "" if the parameters that are present are valid. */

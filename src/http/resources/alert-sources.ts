@@ -14,7 +14,8 @@ import { jsonResponse } from "../response.ts";
 import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
-const route = routesUsing<Services<"cluster" | "config" | "prometheus">>();
+const route =
+  routesUsing<Services<"cluster" | "config" | "definitions" | "prometheus" | "users">>();
 
 const webhooks = () => import("../sources/webhook.ts");
 const WEBHOOK = { readsBody: true, before: admitSender } as const;
@@ -52,7 +53,9 @@ export const alertSources = [
       const { checkIns, clock } = services;
       const { job, settings, timing } = await readJob(call, services);
       const { "allowed-failures": allowedFailures = 0, exit: exitCode = 0, warning } = settings;
-      const run = { ...job, ...scheduleOf(timing), allowedFailures, exitCode, warning };
+      const output = exitCode === 0 ? undefined : settings.outputEnd;
+      const result = { exitCode, warning, ...(output && { output }) };
+      const run = { ...job, ...scheduleOf(timing), allowedFailures, ...result };
       call.warn(await checkIns.record(run, timeAllowedMs(timing, clock.now().ms)).catch(rethrow));
     },
     { before: admitSender },

@@ -10,13 +10,15 @@ import { errorMessage } from "#lib/errors.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
 import { fromAzure } from "#posted-alerts/sources/azure.ts";
+import { fromCloudWatch } from "#posted-alerts/sources/cloudwatch.ts";
 import { sourceRecords } from "#posted-alerts/sources/definition.ts";
 import { fromGoogleCloud } from "#posted-alerts/sources/google-cloud.ts";
 import { completed, submitReports } from "#posted-alerts/sources/intake.ts";
 import { type Mapping, mappingOf } from "#posted-alerts/sources/mapping.ts";
 import type { Decoded } from "#posted-alerts/sources/report.ts";
-import { fromCloudWatch, fromSns, snsMessageOf } from "#posted-alerts/sources/sns.ts";
+import { fromSns, snsMessageOf } from "#posted-alerts/sources/sns.ts";
 import { confirmSubscription } from "#posted-alerts/sources/sns-subscription.ts";
+import { confinedToTeam } from "#posted-alerts/sources/team-sources.ts";
 import { submitAlerts } from "#posted-alerts/submit.ts";
 import { labelsOf } from "../alertmanager/check-in-request.ts";
 import { webhookAlerts } from "../alertmanager/webhook-alerts.ts";
@@ -27,7 +29,7 @@ import type { RouteRequest } from "../route.ts";
 import type { Services } from "../services.ts";
 import { noteRejection, senderName } from "./rejections.ts";
 
-type Uses = Services<"cluster" | "config" | "prometheus">;
+type Uses = Services<"cluster" | "config" | "definitions" | "prometheus" | "users">;
 
 interface Webhook extends Decoded {
   /** From Grafana, Uptime Kuma and scripts, whose alerts are identified by their labels. */
@@ -92,8 +94,17 @@ export async function receiveWebhook(
       services,
     );
   if (subscribeUrl !== undefined) return subscribe(subscribeUrl, senderName(call), services);
-  await submitReports(reports, added, services);
+  const team = source && teamOfSource(source, services);
+  await submitReports(
+    team ? confinedToTeam(reports, { id: source, team }, added, services.users?.tokens) : reports,
+    added,
+    services,
+  );
   if (error !== undefined) throw badRequest(`alert source ${source}: ${error}`);
+}
+
+function teamOfSource(key: string, { transactions }: Uses): string | undefined {
+  return transactions.services.owners.teamOf({ kind: "alert-source", key });
 }
 
 async function subscribe(url: string, sender: string, services: Uses): Promise<void> {

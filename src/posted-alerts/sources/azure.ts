@@ -5,6 +5,7 @@ import {
   EVENT_QUIET_MS,
   formatDimensions,
   listAt,
+  mentioning,
   type Report,
   type Severity,
   TEST_MESSAGE,
@@ -42,26 +43,45 @@ export function fromAzure(body: unknown): readonly Report[] | undefined {
   const context = valueAt(body, "data.alertContext");
   const dimensions = dimensionsOf(context);
   const time = field(condition === "Fired" ? "firedDateTime" : "resolvedDateTime");
+  const key = [target, alertname, dimensions.toLowerCase()].filter(Boolean).join("/");
+  // A budget has no rule, target or severity.
+  const budget = textAt(context, "AlertData.BudgetName");
+  const scope = budget && textAt(context, "AlertData.Scope").toLowerCase().replace(/\/$/, "");
+  const isTest = account === TEST_SUBSCRIPTION && (alertname.startsWith("test-") || budget !== "");
+  // The test message of Service Health is an all-clear.
+  const isOver = condition === "Resolved" || (!isTest && isAllClear(context));
+  // Rules of managed Prometheus have annotations.
+  const { summary, ...annotations } = textsAt(context, "annotations");
   return [
     {
       source: "azure",
-      key: [target, alertname, dimensions.toLowerCase()].filter(Boolean).join("/"),
-      status: condition === "Fired" ? "firing" : "resolved",
-      severity: SEVERITIES.get(field("severity")) ?? "critical",
+      key: budget ? `${key}/${scope || account}/${budget.toLowerCase()}` : key,
+      ...(budget && { former: { source: "azure", key, matches: mentioning([budget]) } }),
+      status: isOver ? "resolved" : "firing",
+      severity: SEVERITIES.get(field("severity")) ?? (budget ? "warning" : "critical"),
       labels: {
         alertname,
         resource: target.split("/").at(-1) ?? "",
-        resource_group: /\/resourcegroups\/([^/]+)/.exec(target)?.[1] ?? "",
+        resource_group: /\/resourcegroups\/([^/]+)/.exec(target || scope)?.[1] ?? "",
         account,
         region:
           field("targetResourceRegion") ||
           textAt(context, "properties.region") ||
           textAt(body, "data.customProperties.region"),
         dimension: dimensions,
+        budget,
       },
       annotations: {
-        summary: textAt(context, "properties.title") || field("description") || alertname,
-        value: textAt(context, "condition.allOf.0.metricValue"),
+        summary:
+          textAt(context, "properties.title") ||
+          summary ||
+          field("description") ||
+          budget ||
+          alertname,
+        description: summary ? field("description") : textAt(context, "DetectionSummary"),
+        value:
+          textAt(context, "condition.allOf.0.metricValue") || textAt(context, "expressionValue"),
+        ...annotations,
         ...textsAt(body, "data.customProperties"),
       },
       url: `https://portal.azure.com/#blade/Microsoft_Azure_Monitoring/AlertDetailsTemplateBlade/alertId/${encodeURIComponent(id)}`,
@@ -69,9 +89,23 @@ export function fromAzure(body: unknown): readonly Report[] | undefined {
       messageId: time === "" ? undefined : id + time,
       // A stateless rule fires with a new ID at each evaluation, and never resolves.
       quietMs: EVENT_QUIET_MS,
-      ...(account === TEST_SUBSCRIPTION && alertname.startsWith("test-") && TEST_MESSAGE),
+      ...(isTest && TEST_MESSAGE),
     },
   ];
+}
+
+const FINAL_STAGES = ["Resolved", "RCA", "Complete", "Canceled"];
+
+/** Service Health and Resource Health send their recoveries with the condition `Fired`. */
+function isAllClear(context: unknown): boolean {
+  const property = (name: string): string => textAt(context, `properties.${name}`);
+  const isResolved = textAt(context, "status") === "Resolved";
+  if (property("trackingId") !== "") return isResolved || FINAL_STAGES.includes(property("stage"));
+  // An event can end while its resource stays unavailable, and can begin while it stays available.
+  const wasUnwell = ["Unavailable", "Degraded", "Unknown"].includes(
+    property("previousHealthStatus"),
+  );
+  return property("currentHealthStatus") === "Available" && (isResolved || wasUnwell);
 }
 
 /** A rule has one alert for each time series, and for each incident of Service Health. */

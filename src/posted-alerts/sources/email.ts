@@ -1,15 +1,15 @@
 /** Decodes an email. Import it lazily, because its libraries are large. */
 
-import { compile } from "html-to-text";
 import PostalMime, { type Email } from "postal-mime";
 import { withoutEmailTokens } from "#domain/email-tokens.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
 import { invalid } from "#lib/request-error.ts";
-import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
-import { EMAIL_BYTES_MAX, EMAIL_TAGS_MAX } from "../limits.ts";
+import { DAY_MS } from "#lib/time-units.ts";
+import { EMAIL_BYTES_MAX } from "../limits.ts";
+import { htmlToText } from "./html-text.ts";
 import type { Mapping } from "./mapping.ts";
-import { type Decoded, EVENT_QUIET_MS, firstLine, type Report } from "./report.ts";
+import { type Decoded, EVENT_QUIET_MS, firstLine, plausibleMs, type Report } from "./report.ts";
 
 export interface ReceivedEmail extends Pick<Report, "atMs" | "messageId"> {
   /** What the templates of a definition see. */
@@ -18,19 +18,19 @@ export interface ReceivedEmail extends Pick<Report, "atMs" | "messageId"> {
   readonly ignored: string | undefined;
 }
 
-const htmlToText = compile({
-  wordwrap: false,
-  limits: { maxDepth: 100 },
-  selectors: [
-    { selector: "a", options: { hideLinkHrefIfSameAsText: true } },
-    { selector: "img", format: "skip" },
-    ...["h1", "h2", "h3", "h4", "h5", "h6", "td", "th", "blockquote"].map((selector) => ({
-      selector,
-      format: "block",
-      options: { leadingLineBreaks: 1, trailingLineBreaks: 1 },
-    })),
-  ],
-});
+/** A `Content-Type` header, up to its charset, if that is ASCII. */
+const ASCII_TYPE =
+  /^(content-type:(?:.|\r?\n[ \t]){0,200}?charset="?)(?:us-ascii|ascii|ansi_x3\.4-1968)\b/gim;
+
+/**
+ * Cron without a locale declares any output as ASCII. The parser reads an unknown charset as UTF-8 if
+ * that is valid, and otherwise like ASCII, as Windows-1252.
+ */
+function withoutAsciiClaims(bytes: Uint8Array): Uint8Array {
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+  const changed = text.replace(ASCII_TYPE, "$1unknown-8bit");
+  return changed === text ? bytes : Buffer.from(changed, "latin1");
+}
 
 /** `hasNullSender` stands for `MAIL FROM:<>`. Throws `invalid`. */
 export async function readEmail(
@@ -39,24 +39,24 @@ export async function readEmail(
   nowMs: number,
 ): Promise<ReceivedEmail> {
   try {
-    const email = await PostalMime.parse(bytes.subarray(0, EMAIL_BYTES_MAX));
+    const email = await PostalMime.parse(withoutAsciiClaims(bytes.subarray(0, EMAIL_BYTES_MAX)));
     const { attachments, date, from, html = "", messageId, subject = "", text } = email;
     const dateMs = Date.parse(date ?? "");
-    // A device whose clock was reset must not have its alerts taken for late messages.
-    const isPlausible = dateMs > nowMs - DAY_MS && dateMs < nowMs + 5 * MINUTE_MS;
     const fields = {
       subject: clean(subject).replace(/\s+/g, " "),
       from: clean(from?.address || from?.name || ""),
-      text: clean(text?.trim() || htmlToText(html.split("<", EMAIL_TAGS_MAX).join("<"))),
+      text: clean(text?.trim() || htmlToText(html)),
       attachments: clean(attachments.flatMap(({ filename }) => filename ?? []).join(", ")),
     };
     return {
       fields,
       ignored: whyIgnored(email, hasNullSender),
-      atMs: isPlausible ? dateMs : undefined,
+      atMs: plausibleMs(dateMs, nowMs),
       // Some devices reuse one Message-ID, and start with the same date after each power cut.
       messageId:
-        messageId && dateMs > nowMs - 7 * DAY_MS ? `${messageId} ${date} ${subject}` : undefined,
+        messageId && Math.abs(dateMs - nowMs) < 7 * DAY_MS
+          ? `${messageId} ${date} ${subject}`
+          : undefined,
     };
   } catch (error) {
     throw invalid(`the email cannot be read: ${clean(errorMessage(error))}`);

@@ -40,6 +40,7 @@ export function fromGoogleCloud(body: unknown): readonly Report[] | undefined {
       url: field("url"),
       // An incident never reopens, so its state orders its messages.
       atMs: state === "open" ? 1 : 2,
+      isOrdinal: true,
       messageId: state,
       quietMs: Number.POSITIVE_INFINITY,
       ...(textAt(body, "version") === "test" && TEST_MESSAGE),

@@ -8,12 +8,16 @@ import { parseJson } from "#lib/formats/json.ts";
 import { invalid } from "#lib/request-error.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { groupIdOfTags } from "#model/group.ts";
+import { JSON_COMPARISONS } from "#template/functions.ts";
+import { TEMPLATE_STEPS_MAX } from "#template/limits.ts";
+import type { StepBudget } from "#template/run.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
 import { SOURCE_ALERTS_MAX } from "../limits.ts";
 import type { SourceDefinition } from "./definition.ts";
 import {
   type Decoded,
   EVENT_QUIET_MS,
+  plausibleMs,
   type Report,
   STATE_QUIET_MS,
   severityOf,
@@ -35,6 +39,7 @@ export function mappingOf(definition: SourceDefinition, clock: Clock): Mapping {
 
 export class Mapping {
   readonly #definition: SourceDefinition;
+  readonly #clock: Clock;
   readonly #templates = new Map<string, Template>();
   readonly #lifetimeMs: number | undefined;
 
@@ -48,8 +53,12 @@ export class Mapping {
     if (texts.severity !== undefined && !/^(critical|warning|info)$|\{\{/.test(texts.severity))
       throw invalid("severity must be critical, warning, info or a template");
     this.#definition = definition;
+    this.#clock = clock;
     this.#lifetimeMs = lifetime === undefined ? undefined : lifetimeMsOf(lifetime);
-    const functions = notificationFunctions(() => ({ now: clock.now(), routeLabels: {} }));
+    const functions = {
+      ...notificationFunctions(() => ({ now: clock.now(), routeLabels: {} })),
+      ...JSON_COMPARISONS,
+    };
     const ofLabels = Object.entries(labels).map(
       ([name, text]) => [`labels.${name}`, text] as const,
     );
@@ -82,9 +91,14 @@ export class Mapping {
       items.length > SOURCE_ALERTS_MAX
         ? `only the first ${SOURCE_ALERTS_MAX} alerts of the body are read`
         : "";
+    const budget = { spent: 0 };
     for (const [i, item] of items.slice(0, SOURCE_ALERTS_MAX).entries()) {
+      if (budget.spent > TEMPLATE_STEPS_MAX) {
+        error = `${error || "the templates run too long"}; the alerts after alert ${i} are not read`;
+        break;
+      }
       try {
-        reports.push(...this.#reportsOf(item, body));
+        reports.push(...this.#reportsOf(item, body, budget));
       } catch (thrown) {
         error ||= `${items.length > 1 ? `alert ${i + 1}: ` : ""}${errorMessage(thrown)}`;
       }
@@ -110,10 +124,10 @@ export class Mapping {
     return { error, reports: [report] };
   }
 
-  #reportsOf(item: unknown, body: unknown): readonly Report[] {
+  #reportsOf(item: unknown, body: unknown, budget: StepBudget): readonly Report[] {
     const { id, key, labels: declared = {}, resolved } = this.#definition;
     const render = (name: string): string =>
-      this.#templates.get(name)?.render(item, [body]).trim() ?? "";
+      this.#templates.get(name)?.render(item, [body], budget).trim() ?? "";
     const optional = (name: string): string => render(name).replaceAll(NO_VALUE, "").trim();
     const required = (name: string): string => {
       const text = render(name);
@@ -142,9 +156,11 @@ export class Mapping {
       ([name, text]) => text !== "" && declared[name] !== text,
     );
     const time = optional("time");
-    const atMs = timeMsOf(time);
-    if (atMs === undefined && time !== "" && time !== "0")
+    const statedMs = timeMsOf(time);
+    if (statedMs === undefined && time !== "" && time !== "0")
       throw new Error("time must be ISO 8601, or Unix time in seconds or milliseconds");
+    // A clock that is reset can state the same time for two outages, so such a time identifies nothing.
+    const atMs = plausibleMs(statedMs, this.#clock.now().ms);
     const severity = severityOf(optional("severity"));
     return [
       {

@@ -2,12 +2,12 @@
 
 import type { AddressInfo } from "node:net";
 import type { SecureContextOptions } from "node:tls";
-import { SMTPServer } from "smtp-server";
 import { withoutEmailTokens } from "#domain/email-tokens.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { RequestError } from "#lib/request-error.ts";
 import { EMAIL_BYTES_MAX, EMAIL_CONNECTIONS_MAX, EMAIL_RECIPIENTS_MAX } from "../limits.ts";
+import { DeviceSmtpServer } from "./smtp-server.ts";
 
 export interface IncomingEmail {
   readonly recipients: readonly string[];
@@ -18,7 +18,8 @@ export interface IncomingEmail {
 
 /** An `invalid` `RequestError` refuses the email for good. After other errors, the sender retries. */
 export interface Mailbox {
-  checkRecipient(address: string): void;
+  /** `client` is the IP address of the sender. */
+  checkRecipient(address: string, client: string): Promise<void>;
   /** Resolves when the alerts are stored. */
   receive(email: IncomingEmail): Promise<void>;
 }
@@ -57,7 +58,7 @@ export async function listenSmtp(
     if (!isFinal) log.warn("deferred an email", { err: text });
     return Object.assign(new Error(text), { responseCode: isFinal ? 550 : 451 });
   };
-  const server = new SMTPServer({
+  const server = new DeviceSmtpServer({
     ...tls,
     name,
     // The private key of the library's default certificate is public.
@@ -67,8 +68,8 @@ export async function listenSmtp(
     maxClients: EMAIL_CONNECTIONS_MAX,
     maxRecipients: EMAIL_RECIPIENTS_MAX,
     closeTimeout: CLOSE_TIMEOUT_MS,
-    onRcptTo({ address }, _session, done) {
-      Promise.try(() => mailbox.checkRecipient(address)).then(
+    onRcptTo({ address }, { remoteAddress }, done) {
+      mailbox.checkRecipient(address, remoteAddress).then(
         () => done(),
         (error: unknown) => done(refusal(error)),
       );

@@ -307,6 +307,9 @@ test.each([
   ["every: often", "every must be a duration"],
   ["evry: 1d", "evry"],
   ["schedule: 0 2 * * *\nzone: Berlin", "Berlin"],
+  ["every: 1d\nemail-subject: Backup", "email-subject works only with email"],
+  ["every: 1d\nemail: nas\nemail-success: '('", "email-success: "],
+  [`every: 1d\nemail: kap-${"0".repeat(32)}@example.com`, "not its secret address"],
 ])("the check-in %j is rejected by vet and apply", async (text, error) => {
   await using world = DefinitionWorld.lone();
   world.write({ "check-ins/backup.yaml": text });

@@ -82,6 +82,8 @@ beforeAll(async () => {
 receivers: [{name: chat, webhook_configs: [{url: "${receiver.url}/hook"}]}, {name: pager, rota_configs: [{rota: ops}]}]`,
     "main/people/anna.yaml": "zone: UTC\nways: [{kind: post, options: {endpoint: sms-anna}}]",
     "main/rotas/ops.yaml": "zone: UTC\npeople: [anna]\nturn: weekly mon 09:00",
+    "main/check-ins/dump.yaml":
+      "every: 1d\nemail: ups\nemail-subject: ^Dump\nemail-success: ^Dump done",
     "db/kapacitor-team.yaml": "team: db",
     "db/alert-sources/nas.yaml": "name: Hidden\nignore: 'true'",
     "down.eml": "Subject: DOWN: Mains\n\nOn battery",
@@ -177,6 +179,38 @@ test("only valid addresses receive email, and the API does not accept them", asy
       })
     ).status,
   ).toBe(401);
+});
+
+test("doctor shows email to a revoked address, without the address", async () => {
+  await run("token revoke old");
+  await mail(tokens.old, "On battery").catch(() => {});
+  const report = await found("the report", async () =>
+    /rejected at \S+ the recipient of its email is refused.*/s.exec(await run("doctor", 1)),
+  );
+  expect(report.input.toLowerCase()).not.toContain(tokens.old);
+});
+
+test("an email is the check-in of a declared job", async () => {
+  await mail(tokens.ups, "Dump aborted", 1, { text: "disk full" });
+  expect((await arrival("JobFailed")).annotations.description).toBe("disk full");
+  await mail(tokens.ups, "Dump done", 2);
+  await arrival("JobFailed", "resolved");
+  expect(alertsNamed("Dump done")).toEqual([]);
+});
+
+test("a team's source cannot resolve an email's alert by having the name of its address", async () => {
+  await mail(tokens.nas, "Fan", 0);
+  await arrival("Fan");
+  await Bun.write(
+    join(folder, "db/alert-sources/nas.yaml"),
+    "name: Own\nkey: '{{ .key }}'\nresolved: '{{ .over }}'",
+  );
+  await run("apply db");
+  for (const over of [false, true]) {
+    await post("/alerts/webhook/nas", { key: "device@example.com/Fan,team=web", over });
+    await arrival("Own", over ? "resolved" : "firing");
+  }
+  expect(await run("alert list")).toContain("Fan");
 });
 
 test("an unmappable body is refused, raises an alert, and is shown by doctor", async () => {

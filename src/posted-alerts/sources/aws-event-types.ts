@@ -1,0 +1,101 @@
+/** The AWS events whose subject matter is known. `docs/alert-sources.md` has the same table. */
+
+/** All paths are within the event's `detail`. */
+export interface EventType {
+  /** The fields that name the job or finding. */
+  readonly subject: readonly string[];
+  /** Replaces the subject in the title, if the subject is only an ID. */
+  readonly title?: string;
+  readonly state?: string;
+  /** The state that marks a recovery. */
+  readonly recovered?: string;
+  /**
+   * Set if a job's runs are independent, so that one run's success says nothing about another's
+   * failure. Only these states belong to the job's alert, and all others to that of the run.
+   */
+  readonly failed?: readonly string[];
+  /** The type whose alerts this type resolves, if it is not its own. */
+  readonly resolves?: string;
+}
+
+const CANARY: EventType = { subject: ["canary-name"], state: "test-run-status" };
+const HEALTH: EventType = {
+  subject: ["eventArn"],
+  title: "eventTypeCode",
+  state: "statusCode",
+  recovered: "closed",
+};
+
+/** By `detail-type`. */
+export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
+  Object.entries({
+    "Access Analyzer Finding": { subject: ["id"], title: "resource", recovered: "RESOLVED" },
+    "AWS Health Abuse Event": HEALTH,
+    "AWS Health Event": HEALTH,
+    "Backup Job State Change": { subject: ["resourceArn"], recovered: "COMPLETED" },
+    "Batch Job State Change": { subject: ["jobName"], recovered: "SUCCEEDED", failed: ["FAILED"] },
+    "CodeBuild Build State Change": {
+      subject: ["project-name"],
+      state: "build-status",
+      recovered: "SUCCEEDED",
+      failed: ["FAILED", "FAULT", "TIMED_OUT"],
+    },
+    // The rollback of a failed deployment is a successful deployment.
+    "CodeDeploy Deployment State-change Notification": {
+      subject: ["application", "deploymentGroup"],
+      recovered: "SUCCESS",
+      failed: ["FAILURE"],
+    },
+    "CodePipeline Action Execution State Change": {
+      subject: ["pipeline", "stage", "action"],
+      recovered: "SUCCEEDED",
+    },
+    "CodePipeline Pipeline Execution State Change": {
+      subject: ["pipeline"],
+      recovered: "SUCCEEDED",
+    },
+    "CodePipeline Stage Execution State Change": {
+      subject: ["pipeline", "stage"],
+      recovered: "SUCCEEDED",
+    },
+    "Config Rules Compliance Change": {
+      subject: ["configRuleName", "resourceId"],
+      state: "newEvaluationResult.complianceType",
+      recovered: "COMPLIANT",
+    },
+    "EMR Cluster State Change": { subject: ["clusterId"] },
+    "EMR Step Status Change": { subject: ["clusterId", "stepId"], recovered: "COMPLETED" },
+    "Glue Crawler State Change": { subject: ["crawlerName"], recovered: "Succeeded" },
+    "Glue Job Run Status": { subject: ["jobName"] },
+    "Glue Job State Change": { subject: ["jobName"], recovered: "SUCCEEDED" },
+    "GuardDuty Finding": { subject: ["id"], title: "title" },
+    "GuardDuty Malware Protection Object Scan Result": {
+      subject: ["s3ObjectDetails.bucketName", "s3ObjectDetails.objectKey"],
+      state: "scanResultDetails.scanResultStatus",
+      recovered: "NO_THREATS_FOUND",
+    },
+    "Inspector2 Finding": { subject: ["findingArn"], title: "title", recovered: "CLOSED" },
+    "Macie Finding": { subject: ["id"], title: "title" },
+    "Security Hub Findings - Imported": {
+      subject: ["findings.0.Id"],
+      title: "findings.0.Title",
+      state: "findings.0.Workflow.Status",
+      recovered: "RESOLVED",
+    },
+    "Step Functions Execution Status Change": {
+      subject: ["stateMachineArn"],
+      recovered: "SUCCEEDED",
+      failed: ["FAILED", "TIMED_OUT", "ABORTED"],
+    },
+    "Synthetics Canary TestRun Failure": CANARY,
+    "Synthetics Canary TestRun Successful": {
+      ...CANARY,
+      recovered: "PASSED",
+      resolves: "Synthetics Canary TestRun Failure",
+    },
+    "Trusted Advisor Check Item Refresh Notification": {
+      subject: ["check-name", "resource_id"],
+      recovered: "OK",
+    },
+  }),
+);

@@ -1,0 +1,119 @@
+/**
+ * Decodes the events of AWS services that arrive through SNS, usually from EventBridge. It refines
+ * the report of a plain SNS message and only adds labels, because routes match the existing ones.
+ */
+
+import { isRecord } from "#lib/is-record.ts";
+import { EVENT_TYPES, type EventType } from "./aws-event-types.ts";
+import { fromAlarmEvent } from "./cloudwatch.ts";
+import { firstLine, mentioning, type Report, textAt, timeMsOf, valueAt } from "./report.ts";
+
+/** The fields in which services put the state and its reason. */
+const STATES = ["state", "status", "lastStatus"];
+const REASONS = [
+  "errorMessage",
+  "message",
+  "Message",
+  "Event Message",
+  "statusMessage",
+  "StatusMessage",
+  "statusReason",
+  "stoppedReason",
+  "eventName",
+];
+
+/** The parts of an SNS message that identify an event. */
+export interface Delivery {
+  readonly topicArn: string;
+  readonly subject: string;
+  readonly text: string;
+  /** A raw delivery has none. */
+  readonly attributes?: unknown;
+}
+
+interface AwsEvent {
+  readonly name: string;
+  readonly type: EventType;
+  readonly detail: unknown;
+  /** The account and region that the event is about, if it states them. */
+  readonly place: readonly string[];
+}
+
+/** `body` is the parsed message. Returns `undefined` for a message of no known format. */
+export function fromAwsEvent(
+  message: Delivery,
+  body: unknown,
+  plain: Report,
+): readonly Report[] | undefined {
+  const event = eventOf(message, body);
+  if (event === undefined) return undefined;
+  const { detail, name, place, type } = event;
+  if (/^CloudWatch Alarm (Contributor )?State Change$/.test(name))
+    return fromAlarmEvent(body, plain);
+  const parts = type.subject.map((path) => textAt(detail, path));
+  const subject = parts.filter(Boolean).join("/");
+  const state = firstText(detail, type.state ? [type.state] : STATES);
+  const summary = titleOf(event, subject || textAt(body, "resources.0"), state, plain);
+  const titled = { ...plain, annotations: { ...plain.annotations, summary } };
+  if (subject === "") return [titled];
+
+  // With a part missing, the recovery could be that of another subject.
+  const isRecovery = state === type.recovered && !parts.includes("");
+  const report: Report = {
+    ...titled,
+    status: isRecovery ? "resolved" : "firing",
+    atMs: timeMsOf(textAt(body, "time")),
+  };
+  if (type.failed?.includes(state) === false) return [report];
+  // One topic can get the events of several accounts and regions.
+  const { account, region, resource } = plain.labels;
+  const elsewhere = place.filter((one) => one !== "" && one !== account && one !== region);
+  const located = [subject, ...elsewhere].join(" ");
+  const firedAs = type.resolves ?? name;
+  const formerKey = type.resolves ? `${message.topicArn}/${resource}/${firedAs}` : plain.key;
+  const texts = isRecord(body) ? parts.map((part) => JSON.stringify(part)) : parts;
+  return [
+    {
+      ...report,
+      key: `${message.topicArn}/${firedAs}: ${located}`,
+      labels: { ...plain.labels, subject: located },
+      former: { source: plain.source, key: formerKey, matches: mentioning(texts) },
+    },
+  ];
+}
+
+function eventOf({ attributes, subject, text }: Delivery, body: unknown): AwsEvent | undefined {
+  const name = textAt(body, "detail-type");
+  if (name !== "") {
+    const detail = valueAt(body, "detail");
+    const account = textAt(detail, "affectedAccount") || textAt(body, "account");
+    const type = EVENT_TYPES.get(name) ?? { subject: [] };
+    return { name, type, detail, place: [account, textAt(body, "region")] };
+  }
+  if (subject === "DMS Notification Message")
+    return { name: subject, type: { subject: ["SourceId"] }, detail: body, place: [] };
+  if (subject !== "Notification from AWS Backup") return undefined;
+  // The resource is only in the text. Copy and restore jobs have the same subject line.
+  const resource = /Resource ARN ?: (arn:\S+)\.(?:\s|$)/.exec(text)?.[1];
+  if (resource === undefined || textAt(attributes, "EventType.Value") !== "BACKUP_JOB")
+    return undefined;
+  const detail = { resource, state: textAt(attributes, "State.Value") };
+  const type = { subject: ["resource"], recovered: "COMPLETED" };
+  return { name: subject, type, detail, place: [] };
+}
+
+function titleOf(
+  { detail, type }: AwsEvent,
+  subject: string,
+  state: string,
+  { labels }: Report,
+): string {
+  const title = (type.title && textAt(detail, type.title)) || subject;
+  const what = [title.replace(/^arn:([^:]*:){4}/, ""), state].filter(Boolean).join(" ");
+  const reason = firstLine(firstText(detail, REASONS));
+  return [labels["alertname"], what, reason].filter(Boolean).join(": ");
+}
+
+function firstText(root: unknown, paths: readonly string[]): string {
+  return paths.map((path) => textAt(root, path)).find(Boolean) ?? "";
+}
