@@ -43,6 +43,11 @@ export const AckBody = named("AckBody", {
     time("The time at which the acknowledgement expires, as an alternative to `duration`."),
   ),
   comment: maybe(string()),
+  "skip-unsent": optional(
+    boolean(
+      "Skips unacknowledged alerts that are silenced and have not been sent to anyone, so that they notify when their silence ends.",
+    ),
+  ),
   user: maybe(
     string(
       "The name of the user who makes the request. It is ignored if authentication is enabled.",
@@ -82,6 +87,12 @@ export const endpoints = {
       unreached: list(
         string(),
         "The cluster members that did not confirm the change. They may still send notifications for these alerts.",
+      ),
+      skipped: optional(
+        list(
+          object({ topic: string(), event: string() }),
+          "The alerts that were skipped. Present only if the request has `skip-unsent`.",
+        ),
       ),
     }),
     errors: [400, 404, 503],

@@ -25,6 +25,7 @@ import {
   PEOPLE_TOPIC,
   requestedSwap,
 } from "#oncall/notifications/shift-notification-event.ts";
+import { ButtonScopes } from "./button-scopes.ts";
 import { ACK_CLAIM_BYTES_MAX, ACK_TOKEN_LENGTH_MAX } from "./limits.ts";
 import {
   alertSubject,
@@ -56,6 +57,9 @@ const NONCE_BYTES = 12;
 /** The shortest tag that is safe against online guessing. Tokens must fit into text messages. */
 const TAG_BYTES = 12;
 
+/** Separates a button's token from the key of its alerts. See `ButtonScopes`. */
+export const KEY_SEPARATOR = "_";
+
 export interface AckLinksDeps {
   readonly clock: Clock;
   readonly random: Random;
@@ -71,6 +75,7 @@ export class AckLinks {
   generationOf = (_person: string): number => 0;
   /** True if every member can open short tokens. */
   canShorten = (): boolean => true;
+  readonly scopes: ButtonScopes;
   readonly #deps: AckLinksDeps;
   #table: SharedTable<AckKey> | undefined;
   /** The replicated keys plus any key that is still being stored, oldest first. */
@@ -78,6 +83,7 @@ export class AckLinks {
 
   constructor(deps: AckLinksDeps) {
     this.#deps = deps;
+    this.scopes = new ButtonScopes(deps);
   }
 
   /** Attaches the replicated key table. No links are created before this is called. */
@@ -102,6 +108,13 @@ export class AckLinks {
     const group = tags === undefined ? "" : groupName(tags);
     const names = { topic, subject, handler, person: this.identityOf(person), group };
     return toBase62(sealShort({ kind, time, names }, key.secret));
+  }
+
+  /** Like `shortTokenOf`. For a group, it appends the key of the alerts that the message shows. */
+  buttonTokenOf(claim: AckClaim, shown: Parameters<ButtonScopes["store"]>[0]): string | undefined {
+    const token = this.shortTokenOf(claim);
+    const key = token && claim.tags && this.scopes.store(shown);
+    return key ? `${token}${KEY_SEPARATOR}${key}` : token;
   }
 
   /** Returns `undefined` for an invalid token. `openToken` looks up the names of a short one. */

@@ -76,3 +76,7 @@ export const ACK_CLAIM_BYTES_MAX = 1_200;
 
 /** Longer acknowledgement tokens are rejected. */
 export const ACK_TOKEN_LENGTH_MAX = 2_000;
+
+/** The sets of alerts that are stored for chat buttons, and the alerts in one set. */
+export const BUTTON_SCOPES_MAX = 2_000;
+export const BUTTON_SCOPE_ALERTS_MAX = 1_000;

@@ -25,5 +25,5 @@ export interface AlertFeature {
     accept(id: string): Promise<void>;
   };
   /** Creates and verifies acknowledgement links. */
-  readonly ackLinks: Pick<AckLinks, "identityOf" | "open" | "urlOf">;
+  readonly ackLinks: Pick<AckLinks, "identityOf" | "open" | "scopes" | "urlOf">;
 }

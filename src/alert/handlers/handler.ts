@@ -192,8 +192,16 @@ export interface HandlerServices {
    * recipient if there is exactly one.
    */
   ackUrl?(alert: AckTarget, handler: string, person?: string): string;
-  /** Like `ackUrl`, for a button that needs no URL. `undefined` while a member cannot open it. */
-  ackToken?(alert: AckTarget, handler: string, person?: string): string | undefined;
+  /**
+   * Like `ackUrl`, for a button that needs no URL and covers only the alerts in `shown`. Returns
+   * `undefined` while a member cannot open it.
+   */
+  ackToken?(
+    shown: readonly Pick<AlertEvent, "topic" | "id">[],
+    alert: AckTarget,
+    handler: string,
+    person?: string,
+  ): string | undefined;
   readonly charts?: ChartSource;
   /** Returns why the alert is orphaned, or an empty string. */
   orphanReason?(event: AlertEvent): string;

@@ -131,6 +131,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "alert sources",
   ["holidays of rotas", "own contact methods", "paging a rota", "route-key route.level"],
   "check-ins by email",
+  "button scopes",
 ];
 
 /**

@@ -2,6 +2,7 @@
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { ackKeys } from "#auth/ack-links.ts";
+import { buttonScopes } from "#auth/button-scopes.ts";
 import type { TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import { BY_NAME } from "#delivery/oncall/oncall-handlers.ts";
@@ -23,6 +24,8 @@ export function openAcks(
   ackLinks.share(shared.of(ackKeys));
   ackLinks.generationOf = (id) => shared.of(people).get(id)?.generation ?? 0;
   ackLinks.canShorten = () => unsupported(member, ["short links"]) === undefined;
+  ackLinks.scopes.share(shared.of(buttonScopes));
+  ackLinks.scopes.isSupported = () => unsupported(member, ["button scopes"]) === undefined;
   const acks = new AckService({
     ...member,
     actions,

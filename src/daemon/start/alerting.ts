@@ -68,7 +68,7 @@ export function openAlerting(
     sharedTable: (kind) => shared.of(kind),
     recordNotification: (type, outcome, ms) => alertmanagerStats.of(type).record(outcome, ms),
     ackUrl: (...alert) => ackLinks.urlOf(claimOf(...alert)),
-    ackToken: (...alert) => ackLinks.shortTokenOf(claimOf(...alert)),
+    ackToken: (shown, ...alert) => ackLinks.buttonTokenOf(claimOf(...alert), shown),
     ...(base.config.alert.charts && { charts: { chartOf } }),
   };
   const history = openLocalHistory(base, services);

@@ -25,6 +25,8 @@ export interface ClickResult {
    * incident, so its message shows `text` in place of the button.
    */
   readonly kind: "done" | "test" | "refused";
+  /** `text` says that some alerts were skipped, which the edited message does not. */
+  readonly hasSkipped?: boolean;
 }
 
 export interface Listening {

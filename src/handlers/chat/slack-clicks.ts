@@ -38,9 +38,9 @@ async function handle(listening: Listening, payload: unknown): Promise<void> {
   if (button === undefined) return;
   const userId = textAt(payload, "user", "id");
   const userName = textAt(payload, "user", "username") || userId;
-  const { kind, text } = await listening.click({ ...button, userId, userName });
+  const { hasSkipped, kind, text } = await listening.click({ ...button, userId, userName });
   // The edited message does not say when a snooze ends.
-  if (kind === "done" && button.action !== "snooze") return;
+  if (kind === "done" && button.action !== "snooze" && !hasSkipped) return;
   const { section } = listening;
   const to = { url: section.text("url") || WEB_API, token: section.text("token") };
   const channel = textAt(payload, "channel", "id");

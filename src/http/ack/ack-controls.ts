@@ -4,7 +4,13 @@ import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import { contactOf } from "#alert/handlers/receiver-name.ts";
 import { levelName } from "#alert/level.ts";
-import { sparedNames, type Upcoming, upcoming, wasSent } from "#api/notification-text.ts";
+import {
+  skippedText,
+  sparedNames,
+  type Upcoming,
+  upcoming,
+  wasSent,
+} from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import { SNOOZES } from "#domain/snooze.ts";
 import { ACK_SILENCE_MS, LINK_NOTE_LENGTH_MAX } from "#incidents/limits.ts";
@@ -47,6 +53,8 @@ export interface ControlsContext {
   readonly names: Names;
   /** For the firing alerts of the view. */
   readonly answers: readonly AlertNotifications[];
+  /** See `ActionView`. */
+  readonly skipped: ReadonlySet<FiringAlert>;
   /** See `Visitor`. */
   readonly browser: string;
   /** The result of the button that was pressed; absent when none was. */
@@ -61,8 +69,10 @@ export interface ControlsContext {
 }
 
 export function renderControls(view: OpenView, context: ControlsContext): string {
-  const { all } = view;
-  const { browser, changed, claim, names, now } = context;
+  const { browser, changed, claim, names, now, skipped } = context;
+  const isCovered = (alert: FiringAlert): boolean => !skipped.has(alert);
+  const covered = { ...view, all: view.all.filter(isCovered), own: view.own.filter(isCovered) };
+  const { all } = covered;
   const notes = [
     ...(changed?.problem ? [text(changed.problem)] : []),
     ...(changed?.isPartial
@@ -73,7 +83,12 @@ export function renderControls(view: OpenView, context: ControlsContext): string
     notes.push(
       '<p role="status" tabindex="-1" data-answer>Your note was added to the incident.</p>',
     );
-  const hidden = Object.entries({ seen: seenText(all), shown: shownText(all, now.ms), browser })
+  if (skipped.size > 0) notes.push(`<p class="foot">${skippedText(skipped.size)}</p>`);
+  const hidden = Object.entries({
+    seen: seenText(all),
+    shown: shownText(view.all, now.ms),
+    browser,
+  })
     .map(([name, value]) => `<input type="hidden" name="${name}" value="${value}">`)
     .join("");
   const yours = all.filter(({ ack }) => isAssignee(ack, claim, context));
@@ -82,7 +97,8 @@ export function renderControls(view: OpenView, context: ControlsContext): string
   const whose =
     claim.person === undefined ? "" : `This link belongs to ${text(names(claim.person))}.`;
   const foot = yours.length > 0 ? button("give back", "Unacknowledge", "link") : whose;
-  const form = `<form method="post">${hidden}${mainControl(view, yours, context)}${secondaryActions(view, context)}<p class="foot">${foot}</p></form>`;
+  const main = all.length === 0 ? "" : mainControl(covered, yours, context);
+  const form = `<form method="post">${hidden}${main}${secondaryActions(view, covered, context)}<p class="foot">${foot}</p></form>`;
   // The text fields have forms of their own, so that Enter does not press Acknowledge. In the form
   // of a reassignment, it presses the disabled button and so chooses nobody.
   const choiceForms = `<form method="post" id="note-form" hidden>${hidden}</form><form method="post" id="hand-form" hidden>${hidden}</form>`;
@@ -179,6 +195,8 @@ function stoppedText(alerts: readonly FiringAlert[], context: ControlsContext): 
   const acks = alerts.map(({ ack }) => ack);
   if (spared.length === 0 || acks.some((ack) => ack?.until)) return pauseText(acks);
   const unless = alerts.length > 1 ? ", unless another alert fires" : "";
+  if (context.skipped.size > 0)
+    return `${listed(spared)} will not be notified of the acknowledged alerts.`;
   return `${listed(spared)} will not be notified${unless}.`;
 }
 
@@ -192,11 +210,11 @@ ${button("name", "Save")}</form>`;
 /** A button, and the choices that it reveals. */
 type Control = readonly [button: string, choices?: string];
 
-function secondaryActions(view: OpenView, context: ControlsContext): string {
+function secondaryActions(view: OpenView, covered: OpenView, context: ControlsContext): string {
   const controls = [
-    snoozeControl(view, context),
+    snoozeControl(covered, context),
     silenceControl(view, context),
-    reassignControl(view, context),
+    reassignControl(covered, context),
     noteControl(context),
   ];
   const buttons = controls.map(([first]) => first).join("");

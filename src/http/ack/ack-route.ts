@@ -21,7 +21,12 @@ import {
   notificationsOf,
   type Visitor,
 } from "#incidents/links/ack-view.ts";
-import { type ActionResult, applyAction, reassignTargets } from "#incidents/links/changes.ts";
+import {
+  type ActionResult,
+  applyAction,
+  reassignTargets,
+  withSkipped,
+} from "#incidents/links/changes.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { scopeOf, silenceOptions } from "#incidents/links/silencing.ts";
 import { notFound } from "../errors.ts";
@@ -117,9 +122,12 @@ async function respondToClaim(
   let view = await loadAckView(claim, services);
   let changed: ActionResult | undefined;
   if (form !== undefined && view.kind === "open") {
-    changed = await applyAction(claim, form, view, visitor, services);
+    const shown = await withSkipped(view, claim, services);
+    changed = await applyAction(claim, form, shown, visitor, services);
     view = await loadAckView(claim, services);
   }
+  const { skipped = new Set<FiringAlert>() } =
+    view.kind === "open" ? await withSkipped(view, claim, services) : {};
   const context = {
     claim,
     names,
@@ -130,6 +138,7 @@ async function respondToClaim(
     targetsOf: (alerts: readonly FiringAlert[]) => reassignTargets(alerts, claim, services),
     canNote: services.actions.isEnabled,
     answers: view.kind === "open" ? await notificationsOf(view.all, services) : [],
+    skipped,
     ...(changed && { changed }),
   };
   const html = await renderAckPage(view, context, services);

@@ -1,5 +1,6 @@
 /** Acts on a click in a chat, for the person who has that chat account. */
 
+import { skippedText } from "#api/notification-text.ts";
 import { acknowledgedText, silencedText } from "#handlers/chat/buttons.ts";
 import type { ClickOrigin } from "#handlers/chat/click-listeners.ts";
 import type { Click, ClickResult } from "#handlers/chat/click-source.ts";
@@ -49,13 +50,18 @@ function resultOf(
   zone: string,
 ): ClickResult {
   const nameOf = (id: string): string => people.find((one) => one.id === id)?.name ?? id;
+  const skipped = "skipped" in result && result.skipped ? ` ${skippedText(result.skipped)}` : "";
   switch (result.kind) {
     case "acknowledged":
-      return { kind: "done", text: acknowledgedText(result.by.map(nameOf)) };
+      return {
+        kind: "done",
+        text: acknowledgedText(result.by.map(nameOf)) + skipped,
+        ...(skipped && { hasSkipped: true }),
+      };
     case "snoozed":
       return {
         kind: "done",
-        text: `Snoozed by ${nameOf(who)} until ${formatLocalTime(zone, result.until.ms)} (${zone}).`,
+        text: `Snoozed by ${nameOf(who)} until ${formatLocalTime(zone, result.until.ms)} (${zone}).${skipped}`,
       };
     case "silenced": {
       const by = result.count === 0 ? "" : nameOf(who);

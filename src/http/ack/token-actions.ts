@@ -7,8 +7,10 @@
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { KEY_SEPARATOR } from "#auth/ack-links.ts";
 import { nextMorningMs } from "#domain/morning.ts";
 import { type FiringAlert, isOpenToAnswer, loadAckView } from "#incidents/links/ack-view.ts";
+import { withSkipped } from "#incidents/links/changes.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { shownAlerts } from "#incidents/links/shown-alerts.ts";
 import { silenceAlerts, silenceOptions } from "#incidents/links/silencing.ts";
@@ -41,10 +43,16 @@ export type TokenResult =
   | { readonly kind: "test" }
   /**
    * `count` alerts were changed, which is 0 if all were acknowledged already. `by` lists the
-   * assignees of all the token's alerts, as person IDs or names.
+   * assignees of all the token's alerts, as person IDs or names. `skipped` alerts are silenced
+   * and were never sent.
    */
-  | { readonly kind: "acknowledged"; readonly count: number; readonly by: readonly string[] }
-  | { readonly kind: "snoozed"; readonly until: Time }
+  | {
+      readonly kind: "acknowledged";
+      readonly count: number;
+      readonly by: readonly string[];
+      readonly skipped?: number;
+    }
+  | { readonly kind: "snoozed"; readonly until: Time; readonly skipped?: number }
   /** `count` is 0 if all alerts were silenced already. */
   | {
       readonly kind: "silenced";
@@ -56,11 +64,12 @@ export type TokenResult =
 
 /** Repeating a call changes nothing. Rejects with `StorageError`. */
 export async function actOnToken(
-  token: string,
+  data: string,
   action: TokenAction,
   actor: Actor,
   services: TokenActionServices,
 ): Promise<TokenResult> {
+  const [token = "", key] = data.split(KEY_SEPARATOR);
   const claim = await openToken(token, services);
   if (claim === undefined) return { kind: "invalid" };
   if (isTestEvent(claim.id)) {
@@ -69,17 +78,25 @@ export async function actOnToken(
   }
   const view = await loadAckView(claim, services);
   if (view.kind !== "open") return { kind: view.kind === "nothing" ? "invalid" : "resolved" };
-  const alerts = shownAlerts(claim, view);
+  const alerts = await shownAlerts(claim, key, view, services);
   if (alerts.length === 0 && claim.tags !== undefined)
     return { kind: "refused", error: "the firing alerts are newer than this message" };
   if (alerts.length === 0) return { kind: "resolved" };
   const origin = { request: { headers: new Headers() }, sender: () => actor.source };
   const audited = auditedServices(services, origin, actor.who);
   if (action === "silence") return silence(claim, alerts, actor, audited);
-  if (action === "acknowledge") return acknowledge(claim, alerts, actor, audited);
-  const until = { ms: nextMorningMs(actor.zone ?? "UTC", services.clock.now().ms), ns: 0 };
-  const result = await acknowledge(claim, alerts, { ...actor, until }, audited);
-  return result.kind === "acknowledged" && result.count > 0 ? { kind: "snoozed", until } : result;
+  const { skipped } = await withSkipped({ ...view, all: alerts }, claim, services);
+  const covered = alerts.filter((one) => !skipped.has(one));
+  if (covered.length === 0)
+    return { kind: "refused", error: "the firing alerts are silenced and were never sent" };
+  const until =
+    action === "snooze"
+      ? { ms: nextMorningMs(actor.zone ?? "UTC", services.clock.now().ms), ns: 0 }
+      : undefined;
+  const result = await acknowledge(claim, covered, { ...actor, ...(until && { until }) }, audited);
+  if (result.kind !== "acknowledged") return result;
+  const rest = skipped.size > 0 && { skipped: skipped.size };
+  return until && result.count > 0 ? { kind: "snoozed", until, ...rest } : { ...result, ...rest };
 }
 
 async function acknowledge(

@@ -2,9 +2,10 @@
 
 import type { AckDefinitions, AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { levelName } from "#alert/level.ts";
+import { INFO, levelName } from "#alert/level.ts";
 import type { Ack, AckBody } from "#api/acks.ts";
 import { authorOf } from "#auth/author.ts";
+import { silencedUnsent } from "#incidents/links/silenced-unsent.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
@@ -14,7 +15,7 @@ import type { Sent } from "../response.ts";
 import { type RouteRequest, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "history" | "oncall">;
+type Uses = Services<"alerts" | "history" | "oncall" | "routes" | "silences">;
 const route = routesUsing<Uses>();
 
 export const acks = [
@@ -32,9 +33,10 @@ export const acks = [
       const draft = draftOf(call.body, call, services);
       const named = await findFiringAlerts(call.body.alerts, services);
       const change = changeOf(call.body, services.acks, draft);
+      const skipped = call.body["skip-unsent"] ? await unsentAmong(named, services) : undefined;
       const made: Acknowledgement[] = [];
       const unreached = new Set<string>();
-      for (const edit of await Promise.all(named.map(change))) {
+      for (const edit of await Promise.all(named.filter((one) => !skipped?.has(one)).map(change))) {
         const done = edited(edit);
         made.push(done.ack);
         for (const address of done.unreached) unreached.add(address);
@@ -43,11 +45,31 @@ export const acks = [
         call.warn(
           "the history is turned off, so the note is only in the acknowledgement's comment",
         );
-      return { acks: made.map(ackJson), unreached: [...unreached] };
+      return {
+        acks: made.map(ackJson),
+        unreached: [...unreached],
+        skipped: skipped && [...skipped].map(({ id, topic }) => ({ topic, event: id })),
+      };
     },
     bodyOf("acknowledgement"),
   ),
 ];
+
+async function unsentAmong(
+  names: readonly AlertName[],
+  services: Uses,
+): Promise<ReadonlySet<AlertName>> {
+  const located = [...Map.groupBy(names, ({ topic }) => topic)].map(async ([topic, ofTopic]) => {
+    const firing = (await services.topicReads.events(topic, INFO)) ?? [];
+    const states = new Map(firing.map((state) => [state.id, state]));
+    return ofTopic.flatMap((name) => {
+      const state = states.get(name.id);
+      return state ? { name, topic, state } : [];
+    });
+  });
+  const unsent = await silencedUnsent((await Promise.all(located)).flat(), services);
+  return new Set([...unsent].map(({ name }) => name));
+}
 
 function changeOf(
   { action = "ack", handler }: AckBody,

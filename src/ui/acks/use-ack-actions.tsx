@@ -5,7 +5,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { AckBody } from "#api/acks.ts";
-import { formatList } from "#api/notification-text.ts";
+import { formatList, skippedText } from "#api/notification-text.ts";
 import type { Snooze } from "#domain/snooze.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
@@ -19,10 +19,11 @@ import { useNamePrompt } from "./name-prompt.tsx";
 export interface AckActions {
   /** The current user's name. Empty until they have entered one. */
   readonly name: string;
-  readonly acknowledge: (alerts: readonly Alert[]) => void;
+  /** `among` is the incident or the selection that the button belongs to. */
+  readonly acknowledge: (alerts: readonly Alert[], among?: readonly Alert[]) => void;
   /** Acknowledges alerts that have to be loaded first. */
   readonly acknowledgeAll: (load: () => Promise<readonly Alert[]>) => void;
-  readonly snooze: (alerts: readonly Alert[], length: Snooze) => void;
+  readonly snooze: (alerts: readonly Alert[], length: Snooze, among: readonly Alert[]) => void;
   readonly unacknowledge: (alerts: readonly Alert[]) => void;
   /** The note is sent with the page. */
   readonly reassign: (alerts: readonly Alert[], handler: string, note: string) => void;
@@ -45,15 +46,28 @@ function* batchesOf(alerts: readonly AlertId[]): Generator<AckBody["alerts"]> {
     yield alerts.slice(from, from + BATCH_SIZE).map(({ topic, id }) => ({ topic, event: id }));
 }
 
-/** Returns the addresses of topic owners that could not be reached. */
-async function postChange(alerts: readonly AlertId[], change: Change): Promise<readonly string[]> {
+interface Outcome {
+  /** The addresses of topic owners that could not be reached. */
+  readonly unreached: readonly string[];
+  /** The number of alerts that were skipped because they are silenced and were never sent. */
+  readonly skipped: number;
+}
+
+async function postChange(alerts: readonly AlertId[], change: Change): Promise<Outcome> {
   const unreached = new Set<string>();
+  let skipped = 0;
   for (const batch of batchesOf(alerts)) {
     const response = await call("POST /alerts/acks", { body: { alerts: batch, ...change } });
     for (const address of response.unreached) unreached.add(address);
+    skipped += response.skipped?.length ?? 0;
   }
-  return [...unreached];
+  return { unreached: [...unreached], skipped };
 }
+
+const SKIP_UNSENT: Change = { "skip-unsent": true };
+
+/** Only the row of a single alert responds to a silenced alert that nobody has been sent. */
+const scopeOf = (among: readonly AlertId[]): Change => (among.length > 1 ? SKIP_UNSENT : {});
 
 async function endOf({ ms }: Snooze, user: string): Promise<Change> {
   if (ms !== undefined) return { duration: `${ms}ms` };
@@ -64,27 +78,33 @@ async function endOf({ ms }: Snooze, user: string): Promise<Change> {
 export function useAckActions(refresh: () => void): AckActions {
   const { name, run, prompt } = useNamePrompt();
   const { errorText, runAction } = useActionRunner(refresh);
-  const [unreached, setUnreached] = useState<readonly string[]>([]);
+  const [{ unreached, skipped }, setOutcome] = useState<Outcome>({ unreached: [], skipped: 0 });
   const change = (errorPrefix: string, alerts: readonly AlertId[], what: Change): void =>
-    void runAction(errorPrefix, async () => setUnreached(await postChange(alerts, what)));
+    void runAction(errorPrefix, async () => setOutcome(await postChange(alerts, what)));
   const all = (alerts: readonly AlertId[]): string =>
     alerts.length === 1 ? "the alert" : `all ${pluralize(alerts.length, "alert")}`;
   return {
     name,
-    acknowledge: (alerts) =>
+    acknowledge: (alerts, among = alerts) =>
       run((user) =>
-        change(`Could not acknowledge ${all(alerts)}`, alerts, { action: "take", user }),
+        change(`Could not acknowledge ${all(alerts)}`, alerts, {
+          action: "take",
+          user,
+          ...scopeOf(among),
+        }),
       ),
     acknowledgeAll: (load) =>
       run((user) =>
         runAction("Could not acknowledge all alerts", async () =>
-          setUnreached(await postChange(await load(), { action: "take", user })),
+          setOutcome(await postChange(await load(), { action: "take", user, ...SKIP_UNSENT })),
         ),
       ),
-    snooze: (alerts, length) =>
+    snooze: (alerts, length, among) =>
       run((user) =>
         runAction(`Could not snooze ${all(alerts)}`, async () =>
-          setUnreached(await postChange(alerts, { user, ...(await endOf(length, user)) })),
+          setOutcome(
+            await postChange(alerts, { user, ...scopeOf(among), ...(await endOf(length, user)) }),
+          ),
         ),
       ),
     unacknowledge: (alerts) =>
@@ -96,6 +116,7 @@ export function useAckActions(refresh: () => void): AckActions {
           user,
           handler,
           comment,
+          ...scopeOf(alerts),
         }),
       ),
     resolve: (alerts, options) =>
@@ -119,6 +140,12 @@ export function useAckActions(refresh: () => void): AckActions {
       <>
         <ErrorMessage text={errorText} />
         <Unreached addresses={unreached} />
+        {skipped > 0 && (
+          <p class="error-message" role="status">
+            <StatusIcon name="waiting" />
+            <span>{skippedText(skipped)}</span>
+          </p>
+        )}
         {prompt}
       </>
     ),

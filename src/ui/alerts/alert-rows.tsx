@@ -133,7 +133,7 @@ function AckButton({
       <button
         type="button"
         class="act acknowledge"
-        onClick={() => ackActions.acknowledge(unacknowledged)}
+        onClick={() => ackActions.acknowledge(unacknowledged, alerts)}
       >
         {unacknowledged.length === 1 ? "Acknowledge" : `Acknowledge all ${unacknowledged.length}`}
       </button>

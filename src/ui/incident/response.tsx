@@ -98,7 +98,7 @@ function Actions({ group: { all, proposed }, actions, now, startsSilence, refres
     <>
       <div class="go">
         {open.length > 0 && (
-          <button type="button" class="primary" onClick={() => actions.acknowledge(open)}>
+          <button type="button" class="primary" onClick={() => actions.acknowledge(open, all)}>
             {open.length === 1 ? "Acknowledge" : `Acknowledge all ${open.length}`}
           </button>
         )}
@@ -108,7 +108,7 @@ function Actions({ group: { all, proposed }, actions, now, startsSilence, refres
           </button>
         )}
         {open.length + mine.length > 0 && (
-          <SnoozeButton snooze={(length) => actions.snooze([...open, ...mine], length)} />
+          <SnoozeButton snooze={(length) => actions.snooze([...open, ...mine], length, all)} />
         )}
         <ReassignButton
           alerts={all}

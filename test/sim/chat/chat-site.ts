@@ -7,8 +7,10 @@ import { readButton } from "#handlers/chat/buttons.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { slack } from "#handlers/kinds/slack.ts";
 import { telegram } from "#handlers/kinds/telegram.ts";
+import { createAckHandler } from "#http/ack/ack-route.ts";
 import { actOnToken } from "#http/ack/token-actions.ts";
 import { silentLog } from "#lib/log.ts";
+import { SeededRandom } from "#lib/random.ts";
 import { chatSections } from "#test/e2e/chat/chat-lab.ts";
 import { buttonsOf, SlackMock, textOf } from "#test/support/chat/slack-mock.ts";
 import { TelegramMock } from "#test/support/chat/telegram-mock.ts";
@@ -29,6 +31,17 @@ export interface Seen {
   /** The data of each button, by its label. */
   readonly buttons: Readonly<Record<string, string>>;
 }
+
+const servicesOf = ({ alerts, clock, cluster }: Server) => ({
+  ...cluster,
+  ...cluster.history,
+  ...cluster.silencing,
+  clock,
+  log: silentLog,
+  ackLinks: cluster.alerting.ackLinks,
+  handlers: cluster.tasks.handlers,
+  delivery: alerts.reports,
+});
 
 export class ChatSite {
   readonly slack = new SlackMock();
@@ -76,8 +89,8 @@ ${chatSections(this.slack, this.telegram)}`);
     if (error !== undefined) throw new Error(error);
   }
 
-  call<T>(work: (server: Server) => Promise<T>): T {
-    return this.sim.call(work, this.sim.ready().at(-1));
+  call<T>(work: (server: Server) => Promise<T>, member = -1): T {
+    return this.sim.call(work, this.sim.ready().at(member));
   }
 
   async pass(ms: number): Promise<void> {
@@ -104,7 +117,13 @@ ${chatSections(this.slack, this.telegram)}`);
 
   /** Raises the alerts `RULE-HOST` on every member. */
   raise(rule: string, level: Level, ...hosts: readonly string[]): void {
-    const time = this.call(async ({ clock }) => clock.now());
+    this.raiseLate(0, rule, level, ...hosts);
+  }
+
+  /** Like `raise`, for data that is `lateMs` old. */
+  raiseLate(lateMs: number, rule: string, level: Level, ...hosts: readonly string[]): void {
+    const now = this.call(async ({ clock }) => clock.now());
+    const time = { ...now, ms: now.ms - lateMs };
     for (const member of this.sim.ready()) {
       for (const host of hosts) {
         const id = `${rule}-${host}`;
@@ -124,25 +143,22 @@ ${chatSections(this.slack, this.telegram)}`);
     }
   }
 
-  click(data: string, who = "anna"): void {
+  click(data: string, who = "anna", member = -1): void {
     const { action, token } = readButton(data);
-    this.call(({ alerts, clock, cluster }) =>
-      actOnToken(
-        token,
-        action,
-        { who, isVerified: true, source: "test" },
-        {
-          ...cluster,
-          ...cluster.history,
-          ...cluster.silencing,
-          clock,
-          log: silentLog,
-          ackLinks: cluster.alerting.ackLinks,
-          handlers: cluster.tasks.handlers,
-          delivery: alerts.reports,
-        },
-      ),
-    );
+    const actor = { who, isVerified: true, source: "test" };
+    this.call((server) => actOnToken(token, action, actor, servicesOf(server)), member);
+  }
+
+  /** Opens the acknowledgement page of a button's token, or submits its form. Returns the HTML. */
+  visit(data: string, form?: Record<string, string>): string {
+    const path = `/ack/${readButton(data).token.split("_")[0]}`;
+    const init = form && { method: "POST", body: new URLSearchParams(form) };
+    return this.call(async (server) => {
+      const services = { ...servicesOf(server), random: new SeededRandom(1) };
+      const request = new Request(`http://kapacitor.example${path}`, init);
+      const html = await (await createAckHandler(services)(request, path, "test")).text();
+      return html.replace(/^[\s\S]*<main|<script[\s\S]*$/g, "");
+    });
   }
 
   /** Kills a member, and starts it again. */

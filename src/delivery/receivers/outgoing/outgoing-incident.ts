@@ -115,7 +115,11 @@ export class OutgoingIncident implements IncidentContext {
   responses(): Responses | undefined {
     const { handlerId, services } = this.#deps;
     const target = this.#target;
-    const token = target && services.ackToken?.(target, handlerId, services.person);
+    const shown = this.#firing.map(({ event: { id, topic, shownIn = topic } }) => ({
+      topic: shownIn,
+      id,
+    }));
+    const token = target && services.ackToken?.(shown, target, handlerId, services.person);
     if (token === undefined) return undefined;
     return { token, acknowledgedBy: this.#acknowledgedBy(), silence: this.#silence() };
   }

@@ -59,6 +59,7 @@ export function BulkActions({ selection, ackActions, health, now, onDone }: Prop
           onClick={() => {
             ackActions.acknowledge(
               alerts.some(isUnacknowledged) ? alerts.filter(isUnacknowledged) : alerts,
+              alerts,
             );
             done();
           }}
@@ -69,7 +70,7 @@ export function BulkActions({ selection, ackActions, health, now, onDone }: Prop
       {snoozable.length > 0 && (
         <SnoozeButton
           snooze={(length) => {
-            ackActions.snooze(snoozable, length);
+            ackActions.snooze(snoozable, length, alerts);
             done();
           }}
         />
