@@ -6,6 +6,7 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { TimeSlice, yieldToEventLoop } from "#lib/yield.ts";
 import type { AlertEvent } from "../events/event.ts";
@@ -31,6 +32,7 @@ import {
 } from "./entry.ts";
 import { HistoryLog, type LogBatch, type LogCursor, type ReadablePart } from "./history-log.ts";
 import { LastAttempts } from "./last-attempts.ts";
+import { LateAcks } from "./late-acks.ts";
 import { headOfLine, idOfLine, type LineHead, withTime } from "./line-head.ts";
 import type { Zstandard } from "./part-extracts.ts";
 import type {
@@ -76,7 +78,16 @@ export class AlertHistory implements HistoryReads {
     this.#retentionMs = deps.retentionMs;
     this.lengthMax = deps.lengthMax;
     this.#log = new HistoryLog(deps);
+    const lateAcks = new LateAcks({
+      read: (query) => this.read(query),
+      add: (entry) => this.#log.add(entry),
+      failed: (error) =>
+        deps.log.error("failed to add an acknowledgement to the history", {
+          err: errorMessage(error),
+        }),
+    });
     this.recorder = new HistoryRecorder({
+      addLateAck: (ack, since) => lateAcks.add({ ack, since }),
       clock: deps.clock,
       self: () => deps.self(),
       add: (entry) => this.#log.add(entry),

@@ -30,6 +30,8 @@ export interface RecorderDeps {
   /** Returns this member's ID. */
   self(): string;
   add(entry: HistoryEntry): void;
+  /** Records the acknowledgement of a firing that this process has not recorded. */
+  addLateAck(ack: Acknowledgement, since: Time): void;
 }
 
 const NO_OUTCOMES: readonly string[] = [];
@@ -179,11 +181,10 @@ export class HistoryRecorder {
   }
 
   /** Records a new acknowledgement or comment. `state` is the alert's current state. */
-  recordAck(
-    { topic, id, who, comment, at }: Acknowledgement,
-    state: Pick<EventState, "incident" | "time">,
-  ): void {
+  recordAck(ack: Acknowledgement, state: Pick<EventState, "incident" | "time">): void {
+    const { topic, id, who, comment, at } = ack;
     const change = this.#find(topic, id);
+    if (change === undefined) this.#deps.addLateAck(ack, firingSince(state));
     if (change === undefined || change.level === OK) return;
     // A member that has learned of this firing from a sync remembers only an earlier one.
     if (isLater(firingSince(state), change.time)) return;

@@ -223,6 +223,26 @@ test("who took an alert stands with the level that it had, once, with the last c
   ]);
 });
 
+test("acknowledgements after a restart are added to the events from before it", async () => {
+  const before = world();
+  const ids = ["a", "b", "c", "returned"];
+  for (const id of ids) await before.raise(CRITICAL, { id });
+  await before.history.close();
+  const { history, clock } = world(before.stores);
+  for (const id of ids) {
+    const since = { ms: id === "returned" ? 2_000_000 : 1_001_000, ns: 0 };
+    const ack = { topic: "t", id, level: CRITICAL, who: "anna", comment: "", at: clock.now() };
+    history.recorder.recordAck(ack, { time: since });
+  }
+  await quiet();
+  const { events } = await read(history, clock);
+  expect(events.flatMap(({ assignees = [], id }) => assignees.map(() => id))).toEqual([
+    "c",
+    "b",
+    "a",
+  ]);
+});
+
 test("an acknowledgement is not added to an earlier firing by a member that has missed the return", async () => {
   const { raise, history, clock } = world();
   await raise(CRITICAL);
