@@ -29,7 +29,7 @@ import { advanceEscalation } from "../escalation/head-start.ts";
 import { roundStartMs } from "../escalation/round.ts";
 import { followSilence, noteQueued } from "../escalation/timers.ts";
 import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
-import { type LogRecord, otherLevel } from "../log/record.ts";
+import { AT_ONCE, type LogRecord, otherLevel } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { FullContext } from "../reconcile/context.ts";
 import type { FormerReceivers } from "../reconcile/edits/former-receivers.ts";
@@ -182,7 +182,7 @@ export class HandlerSelector {
       dispatcher.sendInternal(handler, event);
       return [];
     }
-    handler.expect(record);
+    handler.expect(record, this.#overdueMs(record, handler));
     noteQueued(this.#context, record);
     return [id];
   }
@@ -351,6 +351,18 @@ export class HandlerSelector {
       record.isSending = true;
       this.#context.records.save(record, "now");
     }
+  }
+
+  /**
+   * Returns how long a first page has been due, if it was due before a restart or a rename. Its
+   * group's wait then counts from the stored timer, instead of starting again.
+   */
+  #overdueMs(record: LogRecord, handler: ActiveHandler): number {
+    const { escalation, isNotified, log } = record;
+    if (handler.groups === undefined || escalation === undefined || isNotified) return 0;
+    if (escalation.sinceMs === AT_ONCE || escalation.sinceMs >= log.activatedMs) return 0;
+    const { escalateAtMs, nowMs } = new RecordSituation(this.#context, record, handler);
+    return escalateAtMs > 0 && escalateAtMs < log.activatedMs ? nowMs - escalateAtMs : 0;
   }
 
   /** Returns how long the event has waited before a restart, or on its former owners. */

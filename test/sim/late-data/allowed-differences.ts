@@ -86,22 +86,6 @@ export const ALLOWED_DIFFERENCES = [
     allow: mayPageFor(() => () => true),
   },
   {
-    name: "when all members restart, a grouped rota waits for group_wait again",
-    when: (facts) =>
-      facts.members > 1 &&
-      !facts.isSql &&
-      facts.disturbance === "restart" &&
-      facts.receiver === "grouped rota" &&
-      facts.incidents.some(
-        ({ from, to }) =>
-          from <= facts.from &&
-          from + DELAY > facts.from &&
-          to >= facts.to &&
-          to <= facts.to + STEP + DELAY,
-      ),
-    allow: mayMiss,
-  },
-  {
     name: "an alert keeps firing until the data with its recovery arrives",
     when: (facts) => hasGap(facts) && !isMuted(facts),
     allow: ({ most }, { disturbed, from, incidents, user }) => {

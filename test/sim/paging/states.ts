@@ -86,11 +86,12 @@ function resolveAnswered(one, at) {
   if (isLasting && at - Math.max(one.ack.at, one.okAt) >= RETURN) one.level = 0;
 }
 
-/** A page that somebody got during the acknowledgement can count for the new round. */
+/** A page that somebody got during the acknowledgement can count for the new round, unless it was a reassignment. */
 function restart(one, at) {
   if (!(one.ack?.at - one.restartedAt < 60)) one.earlierRound = one.round;
   one.restartedAt = at;
-  Object.assign(one, { round: Math.max(one.ack?.at ?? at, at - 60), ack: undefined });
+  const round = one.ack?.asked ? at : Math.max(one.ack?.at ?? at, at - 60);
+  Object.assign(one, { round, ack: undefined });
   one.reasons++;
 }
 

@@ -82,6 +82,17 @@ const CASES = {
     ": 0 crit, 20 silence, 40 ok, 400 silence, 402 crit, 500 ack",
     "anna anna",
   ],
+  "a kill during group_wait": [": 0 crit, 3 kill, 7 ok", "anna"],
+  "a rename during group_wait": [": 0 crit, 4 rename, 7 ok", "anna"],
+  "an alert that resolves within group_wait, after a kill": [": 0 crit, 1 kill, 3.5 ok", ""],
+  "a silenced alert beside one that is acknowledged by link": [
+    ": 0 crit, 1 silence bravo, 2 crit bravo, 20 ack, 100 silence bravo, 150 ack bravo",
+    "anna anna",
+  ],
+  "a reassignment that is removed within a minute": [
+    ": 0 crit, 20 reassign, 50 unack, 300 ack",
+    "anna ben anna ben",
+  ],
   "a rename during a wait": [": 0 crit, 170 rename, 200 ack", "anna ben"],
   "a rename after the fallback was paged": [
     "group=false fallback=pagerduty: 0 crit, 600 rename",

@@ -2,7 +2,7 @@
 
 import { isPerson, turnsOf } from "../history.ts";
 import { ALL_HOSTS, isMuted, isOpen, matches, openSince } from "../states.ts";
-import { LATE_HOST, NEXT } from "../story.ts";
+import { GROUP_WAIT, LATE_HOST, NEXT } from "../story.ts";
 
 /** The seconds after which a failing contact method is passed over. */
 const FAILING = 10;
@@ -48,6 +48,25 @@ export function* escalateGroup(history, limits) {
     const incident = { hosts: ALL_HOSTS, round: 0, since: first?.at };
     if (first) yield* missedTurn(history, limits, { ...span, at: first.at }, incident);
   }
+}
+
+/**
+ * A story's first alert pages when its `group_wait` is over, whatever restarts or edits come between.
+ * The other rules allow for a takeover, which would hide a wait that begins again.
+ */
+export function* pageAfterFirstWait(history) {
+  const { setup, steps } = history;
+  const [span] = history.spans((state) => isOpen(state.hosts[steps[0].host] ?? {}, setup));
+  if (!setup.group || setup.members > 1 || span?.at !== steps[0].at) return;
+  // A server is back within a second, and its first flush takes up to another.
+  const stoppedAt = history.stepsIn(["kill", "restart"], 0, span.at + GROUP_WAIT + 1).at(-1)?.at;
+  const at = Math.max(span.at + GROUP_WAIT, (stoppedAt ?? 0) + 1) + 1;
+  const [to] = span.line;
+  const isSteady = history
+    .statesIn(span.at, at)
+    .every(({ addresses, broken, line }) => line[0] === to && !broken[to] && !addresses[to]);
+  if (at < span.until && isSteady && !history.wasPaged(to, [steps[0].host], 0, at))
+    yield { to, hosts: [steps[0].host], from: span.at, at, problem: "lacks" };
 }
 
 /** Somebody is paged within one wait after an acknowledgement was removed. */

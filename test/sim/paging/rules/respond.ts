@@ -17,6 +17,19 @@ export function* actOnWhatWasShown(history) {
   }
 }
 
+/** A link skips a silenced alert that was never sent, so that it pages when its silence ends. */
+export function* skipSilencedUnsent(history) {
+  for (const [i, { at, hosts, step }] of history.states.entries()) {
+    for (const host of step.kind === "ack" ? ALL_HOSTS : []) {
+      const before = history.states[i - 1].hosts[host];
+      const isSent = (one) => one.at <= at && one.covers.includes(host);
+      const wasSent = [...history.messages, ...history.alarms].some(isSent);
+      if (hosts[host].ack?.at === at && !before.ack && before.isSilenced && !wasSent)
+        yield { to: step.who, hosts: [host], at, problem: "has acknowledged the silenced" };
+    }
+  }
+}
+
 /** A reassignment pages at once, with its note. */
 export function* pageReassignment(history, { deadline }) {
   for (const host of ALL_HOSTS) {
