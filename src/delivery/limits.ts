@@ -80,6 +80,11 @@ export const CONTACT_FAILING_MS = 10_000;
  */
 export const UNREACHABLE_GRACE_MS = 45_000;
 
+/** A contact method has failed if its service responds with 429, and accepts nothing for this long. */
+export const QUOTA_USED_UP_MS = 60_000;
+/** How often that is checked while the method's pages wait for longer. */
+export const QUOTA_CHECK_MS = 5_000;
+
 /** A page that is stuck in a queue for this long starts its wait as if it had been delivered. */
 export const PAGE_OVERDUE_MS = 60_000;
 

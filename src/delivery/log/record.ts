@@ -208,11 +208,11 @@ export class LogRecord {
     return this.#progress;
   }
 
-  /** Set while the record's requests fail, or its receiver is cut off. See `MethodFacts`. */
+  /** Set while requests fail, the receiver is cut off, or its quota is used up. See `MethodFacts`. */
   get failure(): { readonly isRefused: boolean; readonly graceEndMs: number } | undefined {
     const [queued, { handler }] = [this.escalation?.queued, this.log];
-    const isCutOff = queued && handler?.connection === "cut off";
-    const retry = isCutOff ? { isRefused: false } : this.#progress?.retry;
+    const isHeld = queued && handler && (handler.connection === "cut off" || handler.quotaError);
+    const retry = isHeld ? { isRefused: false } : this.#progress?.retry;
     if (retry === undefined) return undefined;
     // A host that is lost again and again must not hold the escalation back for good.
     const latestMs = queued ? queued.leavesAtMs + PAGE_OVERDUE_MS : 0;

@@ -19,6 +19,7 @@ import type { EndReason, Notification } from "../receivers/notification.ts";
 import { Attempt } from "./attempt.ts";
 import { HandlerHealth } from "./handler-health.ts";
 import type { QueueEntry } from "./priority.ts";
+import { QuotaWatch } from "./quota-watch.ts";
 import type { Reachability, WatchedQueue } from "./reachability.ts";
 import type { ReceiverQueue, ReceiverQueues } from "./receiver-queue.ts";
 
@@ -29,6 +30,8 @@ export interface HandlerQueueDeps {
   readonly limits: DeliveryLimits;
   readonly receiverQueues: ReceiverQueues;
   readonly reachability?: Reachability | undefined;
+  /** Only for a contact method. See `QuotaWatch`. */
+  readonly quotaUsedUp?: (() => void) | undefined;
 }
 
 interface Job {
@@ -50,6 +53,7 @@ const NO_CONNECTION = "this member cannot connect to the receiver";
 export class HandlerQueue implements WatchedQueue {
   readonly #deps: HandlerQueueDeps;
   readonly health: HandlerHealth;
+  readonly quota: QuotaWatch | undefined;
   /** The private queue of a handler without a receiver key. */
   #ownQueue: ReceiverQueue | undefined;
   /** All jobs, oldest first. */
@@ -76,6 +80,9 @@ export class HandlerQueue implements WatchedQueue {
   constructor(deps: HandlerQueueDeps) {
     this.#deps = deps;
     this.health = new HandlerHealth(deps.clock, deps.log);
+    const { clock, quotaUsedUp: usedUp } = deps;
+    this.quota =
+      usedUp && new QuotaWatch({ clock, usedUp, receiverQueue: () => this.receiverQueue });
   }
 
   /** The age of the oldest notification that has not ended, ms; 0 when there is none. */
@@ -130,6 +137,7 @@ export class HandlerQueue implements WatchedQueue {
       isCancelled: false,
     };
     this.#jobs.set(notification, job);
+    this.quota?.start();
     const jobs = this.#ids.get(id);
     if (jobs === undefined) this.#ids.set(id, [job]);
     else jobs.push(job);
@@ -214,6 +222,7 @@ export class HandlerQueue implements WatchedQueue {
     for (const notification of left.toReversed()) this.cancel(notification);
     for (const notification of left) this.#drop(notification);
     this.health.close();
+    this.quota?.reset();
     await this.#deps.handler.close?.();
   }
 
@@ -298,11 +307,13 @@ export class HandlerQueue implements WatchedQueue {
       this.#counters.sent++;
       this.sentMs = this.#deps.clock.now().ms;
       this.health.worked();
+      this.quota?.reset();
       this.#end(job, outcome, "sent");
       return;
     }
     const { error, kind } = outcome;
     this.#counters.lastError = error;
+    if (kind === "slower") this.quota?.throttled(error);
     if (outcome.kind === "failed") {
       this.#failures = 0;
       this.#counters.failed++;
@@ -356,6 +367,10 @@ export class HandlerQueue implements WatchedQueue {
     const [next] = jobs;
     if (next === undefined) this.#ids.delete(id);
     else if (at === 0) this.#enter(next, next.notification.level);
-    if (this.#jobs.size === 0) this.#idle?.();
+    if (this.#jobs.size > 0) this.quota?.start();
+    else {
+      this.quota?.reset();
+      this.#idle?.();
+    }
   }
 }

@@ -15,6 +15,8 @@ import { PriorityQueue, type QueueEntry } from "./priority.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
 export class ReceiverQueue {
+  /** The error of the last response if that was a 429, or else an empty string. */
+  refusal = "";
   readonly #clock: Clock;
   readonly #newLimiter: () => RateLimiter;
   #limiter: RateLimiter;
@@ -51,6 +53,7 @@ export class ReceiverQueue {
   /** Records the outcome of an attempt. Call `run` afterwards to start the next entries. */
   end(begunAt: number, outcome: Outcome): void {
     const now = this.#clock.monoMs();
+    this.refusal = outcome.kind === "slower" ? outcome.error : "";
     if (outcome.kind === "sent") this.#limiter.recordSuccess(now);
     else if (outcome.kind === "slower")
       this.#limiter.recordThrottled(begunAt, now, outcome.afterMs);

@@ -58,6 +58,8 @@ export interface ActiveHandlerDeps
   /** See `NotificationLog.committed`. */
   committed(): Promise<void> | undefined;
   wake(record: LogRecord): void;
+  /** Wakes the alert's records at all contact methods of the record's rota. */
+  wakeRota(record: LogRecord): void;
   messages(): ChatMessages;
   /** True if this member owns the topic. */
   isOwner(topic: string): boolean;
@@ -190,7 +192,20 @@ export class ActiveHandler {
     const limits = kind.oneByOne ? { ...deps.limits, inFlightMax: 1 } : deps.limits;
     // Events for other topics stay unchanged.
     const handler = kind.external ? sender : opened;
-    const queue = new HandlerQueue({ clock, log, reachability, receiverQueues, limits, handler });
+    const quotaUsedUp =
+      this.escalation?.onCall &&
+      ((): void => {
+        for (const one of records.records.values()) if (one.escalation?.queued) deps.wakeRota(one);
+      });
+    const queue = new HandlerQueue({
+      clock,
+      log,
+      reachability,
+      receiverQueues,
+      limits,
+      handler,
+      quotaUsedUp,
+    });
     this.#sending = { sender, queue };
     return this.#sending;
   }
@@ -354,6 +369,11 @@ export class ActiveHandler {
   /** See `Reachability`. */
   get graceEndMs(): number {
     return this.#running?.deps.reachability?.graceEndMs(this.url) ?? 0;
+  }
+
+  /** See `QuotaWatch.reason`. */
+  get quotaError(): string {
+    return this.#queue?.quota?.reason ?? "";
   }
 
   /** See `HandlerQueue`. */

@@ -38,6 +38,7 @@ export interface HandlerRegistryDeps {
   aggregated(topic: string, handlerId: string): AggregateStore;
   readonly records: NotificationLog;
   wake(record: LogRecord): void;
+  wakeRota: ActiveHandlerDeps["wakeRota"];
   messages: ActiveHandlerDeps["messages"];
   /** True if this member owns the topic. */
   isOwner(topic: string): boolean;
@@ -79,6 +80,7 @@ export class HandlerRegistry {
       receiverQueues: new ReceiverQueues(clock, limits.inFlightMax),
       committed: () => deps.records.committed(),
       wake: deps.wake,
+      wakeRota: deps.wakeRota,
       messages: deps.messages,
       isOwner: deps.isOwner,
       staticErrors: (checked) => deps.kinds.staticErrors(checked),

@@ -127,6 +127,11 @@ export class Reconciler {
     return (record.knownProgress?.idleRounds ?? 0) === 0 && this.isBusy(record);
   }
 
+  /** Wakes the alert's records at all contact methods of the record's rota. */
+  wakeRota(record: LogRecord): void {
+    for (const other of lineOf(this.#context, record)) this.wake(other);
+  }
+
   /** Resets the backoff after the receiver has accepted a request from this member. */
   succeeded(record: LogRecord): void {
     this.retries.recordSuccess(record);
@@ -144,7 +149,7 @@ export class Reconciler {
       this.retries.recordSuccess(record);
       if (record.knownProgress) Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
       // A peer's page starts the person's wait, so the next people may be due earlier than planned.
-      if (record.sent?.page) for (const other of lineOf(this.#context, record)) this.wake(other);
+      if (record.sent?.page) this.wakeRota(record);
     }
     this.#wakeUnlessIdle(record);
   }
@@ -187,7 +192,7 @@ export class Reconciler {
       this.retries.recordFailure(record, end === "refused");
       Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
       // When a contact method fails, the next one becomes due.
-      for (const other of lineOf(this.#context, record)) this.wake(other);
+      this.wakeRota(record);
     }
     this.#wakeUnlessIdle(record);
   }

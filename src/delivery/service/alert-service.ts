@@ -261,6 +261,7 @@ export class AlertService {
       records: this.#records,
       aggregated: (topic, handler) => this.#aggregated.of(topic, handler),
       wake: (record) => this.#components.reconciler.wake(record),
+      wakeRota: (record) => this.#components.reconciler.wakeRota(record),
       messages: () => this.#messageUpdates,
       isOwner: (topic) => this.#ownership.isOwner(topic),
       pending: this.pendingIn,

@@ -61,6 +61,8 @@ export class Site {
   outage: Outage | undefined;
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
+  /** The people whose provider responds with 429, and the seconds in its `Retry-After`, or 0. */
+  readonly overQuota = new Map();
   /** The origins of the receivers that no outage affects. */
   readonly working = new Set();
   readonly #apps = new WeakMap();
@@ -79,6 +81,11 @@ export class Site {
     }
     const message = readRequest(new URL(url).pathname, Buffer.from(body).toString());
     if (this.broken.has(message.to)) return new Response("unavailable", { status: 503 });
+    const retryAfter = this.overQuota.get(message.to);
+    if (retryAfter !== undefined) {
+      const headers = retryAfter > 0 ? { "Retry-After": `${retryAfter}` } : {};
+      return new Response("limit reached", { status: 429, headers });
+    }
     const accepted = message.isAlarm ? this.alarms : this.messages;
     if (message.hosts.length > 0 || message.key) accepted.push({ ...sent, ...message });
     return Response.json({ status: "success" });

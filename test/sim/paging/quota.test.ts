@@ -1,0 +1,79 @@
+/** Who is paged when a push service responds with 429. */
+
+import { describe, expect, test } from "bun:test";
+import { Site } from "./site.ts";
+import { TUTORIAL } from "./story.ts";
+
+/** Anna and Ben share the push service. The fallback is a webhook. */
+async function siteWith({ group, members }) {
+  const site = new Site({ ...TUTORIAL, members, owners: members });
+  const people = ["anna", "ben"];
+  for (const id of people) {
+    const ways = [{ kind: "ntfy", options: { topic: id } }];
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id, zone: "UTC", ways }));
+  }
+  const rota = { id: "ops", zone: "UTC", people, turn: "weekly" };
+  site.call(({ cluster }) => cluster.oncall.saveRota(rota));
+  const text = `route: {receiver: pager, group_by: [host], group_wait: 1s}
+receivers:
+  - {name: pager, rota_configs: [{rota: ops, next: 15m, group: ${group}, otherwise: hook}]}
+  - {name: hook, webhook_configs: [{url: "http://127.0.0.2/hook"}]}`;
+  const source = { file: "alertmanager.yml", text, templates: [] };
+  site.call(({ cluster }) => cluster.routes.save(source, true));
+  await site.begin();
+  return site;
+}
+
+const post = (site, host) =>
+  site.request("alerts/webhook", {
+    name: "disk",
+    summary: `${host} is 97% full`,
+    labels: { host },
+  });
+
+const paged = (site) => site.messages.filter(({ pages }) => pages.length > 0).map(({ to }) => to);
+
+describe.each([
+  { members: 1, group: true },
+  { members: 1, group: false },
+  { members: 3, group: true },
+])("with %j", (setup) => {
+  test.each([0, 3_000])("a used-up quota is skipped (Retry-After: %i)", async (retryAfter) => {
+    using site = await siteWith(setup);
+    for (const who of ["anna", "ben"]) site.overQuota.set(who, retryAfter);
+    await post(site, "alpha");
+    await site.until(55);
+    expect(paged(site)).toEqual([]);
+    await site.until(75);
+    const [{ id, topic }] = (await site.get("alerts/events?min-level=WARNING")).events;
+    const path = `alerts/topics/${topic}/events/${encodeURIComponent(id)}/trace`;
+    if (setup.members === 1) expect((await site.get(path)).explanation).toContain("limit reached");
+    // Ben gets a minute too.
+    await site.until(135);
+    expect(paged(site)).toEqual(["hook"]);
+  });
+
+  test("throttling that ends within a minute wakes only the person on call", async () => {
+    using site = await siteWith(setup);
+    site.overQuota.set("anna", 20);
+    await post(site, "alpha");
+    await site.until(35);
+    site.overQuota.clear();
+    await site.until(300);
+    expect(paged(site)).toEqual(["anna"]);
+  });
+
+  test("a queue that moves slowly wakes only the person on call", async () => {
+    using site = await siteWith(setup);
+    for (let second = 0; second < 240; second += 40) {
+      site.overQuota.set("anna", 5);
+      for (const host of ["alpha", "bravo", "delta"]) await post(site, `${host}-${second}`);
+      await site.until(second + 34);
+      site.overQuota.clear();
+      await site.until(second + 40);
+    }
+    await site.until(400);
+    const recipients = site.requests.map(({ body, url }) => /anna|ben|hook/.exec(url + body)?.[0]);
+    expect([...new Set(recipients)]).toEqual(["anna"]);
+  });
+});
