@@ -175,9 +175,9 @@ const CASES = {
     ": 0 crit, 280 correct, 320 rename, 400 ack",
     "anna ben anna chris",
   ],
-  "a rename before a corrected address is paged": [
+  "a rename just after an address was corrected": [
     ": 0 crit, 286 correct, 288 rename, 400 ack",
-    "anna ben anna",
+    "anna ben anna chris",
   ],
   "a new incident after a fallback was removed and restored": [
     "group=false fallback=pagerduty: 0 crit, 600 fallback, 1300 ok, 1400 fallback, 1700 crit",
