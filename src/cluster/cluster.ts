@@ -86,6 +86,9 @@ export class Cluster implements Membership {
   readonly #setup: ClusterSetup;
   /** The boot number of this process, sent in the RPC handshake. */
   readonly boot: bigint;
+  /** The API address of the process that has kept this member's ID, if this one has stopped clustering. */
+  duplicateOf = "";
+  readonly #claimListeners: ((apiAddress: string) => void)[] = [];
   /** The configured and generated encryption keys. */
   readonly keys: KeyStore;
   readonly #swim: Swim;
@@ -204,6 +207,11 @@ export class Cluster implements Membership {
     this.#state = "open";
     this.#driver.input({ kind: "start" });
     this.#keyChanges?.start();
+  }
+
+  /** Calls the listener when a newer process announces this member's ID. */
+  onIdentityClaim(listener: (apiAddress: string) => void): void {
+    this.#claimListeners.push(listener);
   }
 
   /** Completes an `open` that had a `waitReason`. Throws the errors that `open` describes. */
@@ -475,7 +483,11 @@ export class Cluster implements Membership {
         onStall?.(action.ms);
         return;
       case "duplicate":
+        this.duplicateOf = action.api;
         this.#setup.onDuplicate?.();
+        return;
+      case "claimed":
+        for (const listener of this.#claimListeners) listener(action.api);
         return;
       case "checked":
         this.#connectivity.complete(action.check, action.outcome);

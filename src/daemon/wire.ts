@@ -16,6 +16,7 @@ import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import type { WriteChunk } from "#engine/ports.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { RejectedWrites } from "#health/checks/rejected-writes.ts";
+import { DuplicateMembers, duplicateMembers } from "#health/doctor/duplicate-members.ts";
 import { Readiness } from "#health/readiness.ts";
 import type { HttpServices } from "#http/services.ts";
 import { serverTls } from "#http/tls.ts";
@@ -30,7 +31,7 @@ import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { canConnect } from "./adapters/can-connect.ts";
 import { streamRules } from "./adapters/stream-rules.ts";
 import { clusterStatistics } from "./cluster/cluster-statistics.ts";
-import { openCluster } from "./cluster/open-cluster.ts";
+import { type OpenCluster, openCluster } from "./cluster/open-cluster.ts";
 import { changeOwnSettings } from "./cluster/own-settings.ts";
 import { logEndpointTemplates } from "./endpoint-templates.ts";
 import { openFeatures, startTasks } from "./features.ts";
@@ -100,6 +101,7 @@ export async function wire(
       ? undefined
       : new (await import("./alertmanager/import.ts")).AlertmanagerImport(features);
   await imports?.addDirectory(importDir);
+  watchDuplicates(base, features.member, cluster);
   await cluster.listen();
   const users = await openUsers(base, features.auth);
   logEndpointTemplates(base.overrides, base.log);
@@ -165,6 +167,7 @@ export async function wire(
     syncWith: (member, boundMs) => registry.syncWith(member, boundMs),
     lacksRoutes: () => load?.missingRoutesFile !== undefined,
     isSuspended: () => cluster.suspension.isSuspended,
+    isDuplicate: () => membership.duplicateOf !== "",
     tasksStarted: () => tasks.clusterTasks.settled(),
     awaitsTaskState: () => tasks.agreement.awaitedTasks().length > 0,
   });
@@ -231,6 +234,22 @@ async function openSharedOverrides(
   closers.push(() => shared.close());
   await shared.open();
   return shared;
+}
+
+function watchDuplicates(
+  { config, log, run }: Base,
+  { shared }: Member,
+  { membership, registry }: OpenCluster,
+): void {
+  const duplicates = new DuplicateMembers({
+    clock: run.clock,
+    log: log.with({ service: "cluster" }),
+    table: shared.of(duplicateMembers),
+    membership,
+    apiTls: config.http["https-enabled"],
+  });
+  duplicates.open();
+  registry.findings.push(() => duplicates.findings());
 }
 
 /** Subscriptions are named after the cluster, whose ID changes when this member joins or leaves. */

@@ -13,10 +13,15 @@ const CATCH_UP_MS = 2_000;
 /** Number of members that are tried although they seem to be down. */
 const DOWN_MEMBERS_TRIED = 3;
 
+/** Other members look for this text, so it must not change. */
+export const DUPLICATE_IDENTITY = "another process has this member's identity";
+
 export interface ReadinessDeps {
   readonly membership: Pick<Membership, "view" | "onChange">;
   /** True if this member was removed from its cluster. */
   isSuspended(): boolean;
+  /** True if this process has stopped clustering, because another one has its identity. */
+  isDuplicate?(): boolean;
   isWaitingToJoin(): boolean;
   /** True while tasks wait for their state from another member. That wait is bounded. */
   awaitsTaskState?(): boolean;
@@ -59,6 +64,7 @@ export class Readiness {
     const { membership, isSuspended, isWaitingToJoin } = this.#deps;
     if (this.#state !== "started") return this.#state === "closed" ? "stopping" : "starting";
     if (isSuspended()) return "removed from its cluster";
+    if (this.#deps.isDuplicate?.() === true) return DUPLICATE_IDENTITY;
     if (isWaitingToJoin()) return "waiting to join a cluster";
     if (this.#caughtUpIn !== membership.view().clusterId) return "fetching definitions";
     if (this.#deps.lacksRoutes?.() === true) return "alertmanager.yml is not loaded";

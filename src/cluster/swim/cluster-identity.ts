@@ -118,13 +118,14 @@ export class ClusterIdentity {
   }
 
   /** Stops clustering because another live process owns this member ID. */
-  stopAsDuplicate(): void {
+  stopAsDuplicate({ api }: Profile): void {
     const core = this.#core;
     core.halted = true;
     this.#activity.stop();
-    core.out.push({ kind: "duplicate" });
+    core.out.push({ kind: "duplicate", api });
     core.log("error", "another live process has this member's identity; not clustering", {
       member: core.id,
+      address: api,
     });
   }
 

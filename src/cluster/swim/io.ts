@@ -111,8 +111,10 @@ export type Action =
    * old cluster still has live members.
    */
   | { readonly kind: "reset"; readonly clusterId: string; readonly othersGoOn: boolean }
-  /** Another live process has this member's ID, so clustering has stopped. */
-  | { readonly kind: "duplicate" }
+  /** Another live process has this member's ID, so clustering has stopped. `api` is that process's address. */
+  | { readonly kind: "duplicate"; readonly api: string }
+  /** A newer process at the address `api` has announced this member's ID, and will stop clustering. */
+  | { readonly kind: "claimed"; readonly api: string }
   /**
    * The process was paused for `ms`. Notifications are held back until it has caught up with its
    * peers.

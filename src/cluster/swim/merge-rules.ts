@@ -38,7 +38,7 @@ export interface MergeListeners {
   /** This member was removed. */
   selfRemoved(): void;
   /** Another live process has this member's ID. */
-  duplicate(): void;
+  duplicate(other: Profile): void;
 }
 
 /**
@@ -447,7 +447,7 @@ export class Merger {
     // live duplicate.
     if (profile.boot > core.boot && profile.reclaimed && source !== "before-worse") {
       core.count("duplicate-identity");
-      this.#listeners.duplicate();
+      this.#listeners.duplicate(profile);
       return;
     }
     if (profile.boot > core.boot) {
@@ -457,6 +457,7 @@ export class Merger {
         member: core.id,
         address: profile.gossipText,
       });
+      if (source !== "before-worse") core.out.push({ kind: "claimed", api: profile.api });
       core.setBoot(profile.boot + 1n);
       core.setProfile({ ...core.profile, boot: core.boot, reclaimed: true });
     }

@@ -52,7 +52,7 @@ export class Swim {
       turnedAlive: (entry, isNew) => this.#turnedAlive(entry, isNew),
       turnedGone: (entry) => this.#pushPull.heal(entry),
       selfRemoved: () => this.#identity.selfRemoved(),
-      duplicate: () => this.#identity.stopAsDuplicate(),
+      duplicate: (other) => this.#identity.stopAsDuplicate(other),
     });
     this.#prober = new Prober(core, this.#merger, this.#connections);
     this.#pushPull = new PushPull(core, this.#merger, this.#connections);

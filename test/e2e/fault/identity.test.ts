@@ -45,7 +45,42 @@ test("a copy of a member's data, started beside it, does not take part; the memb
   await lab.write(point("copied", "CRITICAL", 0));
   const key = expected("copied", "CRITICAL", 0);
   expect(await lab.arrivals([key], 1_000)).toEqual([key]);
+
+  const addresses = [original.process, copied].map(({ apiPort, host }) => `${host}:${apiPort}`);
+  expect((await fetch(`http://${addresses[1]}/-/ready`)).status).toBe(503);
+  const text = `the processes at ${addresses.join(" and ")} have the same member identity`;
+  for (const member of [lab.at(0).process, original.process, copied])
+    expect(await doctorOf(member)).toContain(text);
+  await lab.at(0).process.logged(text);
+  await copied.kill("SIGKILL");
+  expect(await doctorOf(lab.at(0).process)).not.toContain("same member identity");
 });
+
+test("a member that has moved to another host is not reported as a copy", async () => {
+  cluster = await TestCluster.open({ members: 2 });
+  const [stayed, moved] = [cluster.at(0), cluster.at(1)];
+  await moved.process.kill("SIGKILL");
+  const copy = join(directory, "moved");
+  cpSync(moved.process.directory, copy, { recursive: true });
+  stranger = await Member.create({ name: "moved", host: "127.0.0.6", directory: copy });
+  const url = `http://127.0.0.6:${stranger.apiPort}/-/ready`;
+  await until("the member is ready at its new address", async () => {
+    const { members } = await cluster.view(stayed);
+    const entry = members.find(({ id }) => id === moved.id);
+    return (
+      entry.status === "alive" &&
+      entry["api-address"].startsWith("127.0.0.6") &&
+      (await fetch(url)).ok
+    );
+  });
+  expect(await doctorOf(stayed.process)).not.toContain("same member identity");
+});
+
+async function doctorOf({ apiPort, host }: Member): Promise<string> {
+  const response = await fetch(`http://${host}:${apiPort}/kapacitor/v1/cluster/doctor`);
+  expect(response.status).toBe(200);
+  return response.text();
+}
 
 /** Counters of packets and connections that were dropped for coming from another cluster. */
 async function foreign(member: Member): Promise<number> {
