@@ -1,6 +1,6 @@
 /** Limits and timeouts for replicating and reading the state of topics. */
 
-import { HOUR_MS } from "#lib/time-units.ts";
+import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 
 /**
  * Maximum topics on a page of checksums, and approximate maximum size of a page of event states.
@@ -44,3 +44,12 @@ export const REFRESH_MIN_MS = 500;
 
 /** The unsent alerts that a member lists in `read-last-firings`. */
 export const SHARED_FIRINGS_MAX = 10_000;
+
+/** The processes of a member whose marks are kept. A disk from before them is not recognized as restored. */
+export const DISK_MARKS_MAX = 100;
+
+/** How long after its start a member drops the alerts that have finished since its disk was copied. */
+export const DISK_COMPARED_FOR_MS = 2 * MINUTE_MS;
+
+/** The alerts in one `compare-disk` request. */
+export const COMPARED_ALERTS_MAX = 1_000;

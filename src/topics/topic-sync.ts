@@ -24,6 +24,7 @@ import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import type { EventStamps } from "#ownership/event-stamps.ts";
+import type { DiskMark } from "./calls/compare-disk.ts";
 import { type DigestResponse, digestTopics } from "./calls/digest-topics.ts";
 import {
   encodeSyncTopicRequest,
@@ -40,6 +41,7 @@ import {
   STATE_PAGES_MAX,
   STATE_TIMEOUT_MS,
 } from "./limits.ts";
+import type { RestoredDisk } from "./restored-disk.ts";
 import { StatePages } from "./state-pages.ts";
 import { HashedStates, isLongResolved } from "./topic-checksums.ts";
 
@@ -54,6 +56,7 @@ export interface TopicSyncDeps {
   readonly isShared: (topic: string, member: MemberId) => boolean;
   /** Clamps timestamps from other members. If absent, they are accepted unchanged. */
   readonly stamps?: Pick<EventStamps, "observe">;
+  readonly disk?: Pick<RestoredDisk, "compare" | "nextMarks" | "synced">;
 }
 
 /** The progress of one sync with a member. */
@@ -62,6 +65,8 @@ interface SyncProgress {
   pages: number;
   /** The peer has all recoveries that we had before this time, in monotonic ms. */
   knownUntil: number;
+  /** The peer's marks when the sync began. */
+  marks?: readonly DiskMark[] | undefined;
 }
 
 export class TopicSync {
@@ -89,8 +94,11 @@ export class TopicSync {
 
   /** Registers the RPC handlers. Call it before RPC accepts connections. */
   open(): void {
-    const { rpc } = this.#deps;
-    serve(rpc, digestTopics, (from, { after }) => this.#digests(from, after));
+    const { disk, rpc } = this.#deps;
+    serve(rpc, digestTopics, (from, { after }) => {
+      const respond = (): DigestResponse => this.#digests(from, after);
+      return disk?.compare(from)?.then(respond) ?? respond();
+    });
     serve(rpc, syncTopic, (from, request) => encodeSyncTopicResponse(this.#page(from, request)));
     rpc.onConnectionChange((member, state) => {
       if (state === "refused") this.#pages.forget(member);
@@ -151,10 +159,15 @@ export class TopicSync {
       knownUntil: this.#deps.clock.monoMs(),
     };
     try {
-      for (const topic of this.#shuffled(await this.#differing(member))) {
+      const comparing = this.#deps.disk?.compare(member);
+      if (comparing !== undefined) await comparing;
+      for (const topic of this.#shuffled(await this.#differing(member, progress))) {
         await this.#fetchTopic(member, topic, progress);
       }
-      if (!this.#closed && progress.pages > 0) this.#knownUntil.set(member, progress.knownUntil);
+      if (!this.#closed && progress.pages > 0) {
+        this.#knownUntil.set(member, progress.knownUntil);
+        if (progress.marks?.length) this.#deps.disk?.synced(member, progress.marks);
+      }
       this.#counters.topic_syncs++;
       return true;
     } catch (error) {
@@ -178,13 +191,14 @@ export class TopicSync {
     return members.every(({ id }) => id === localId || this.#unreachable.has(id));
   }
 
-  async #differing(member: MemberId): Promise<readonly string[]> {
+  async #differing(member: MemberId, progress: SyncProgress): Promise<readonly string[]> {
     const { rpc, isShared } = this.#deps;
     const differing: string[] = [];
     let after = "";
     do {
       const options = { payload: { after }, timeoutMs: STATE_TIMEOUT_MS };
-      const { topics, collected, next } = await callPeer(rpc, digestTopics, member, options);
+      const { topics, collected, marks, next } = await callPeer(rpc, digestTopics, member, options);
+      progress.marks ??= marks;
       for (const [i, [topic, digest]] of topics.entries()) {
         if (!isShared(topic, member)) continue;
         if (!isInlineTopicId(topic)) this.#deps.states.mergeCollected?.(topic, collected?.[i] ?? 0);
@@ -235,7 +249,7 @@ export class TopicSync {
   }
 
   #digests(from: MemberId, after: string): DigestResponse {
-    const { states, isShared } = this.#deps;
+    const { disk, states, isShared } = this.#deps;
     for (const topic of this.#hashed.keys()) if (!states.get(topic)) this.#hashed.delete(topic);
     const all = states.list("", OK).filter(({ id }) => isShared(id, from) && isAfter(id, after));
     const chosen = all.slice(0, DIGEST_PAGE_MAX);
@@ -247,6 +261,7 @@ export class TopicSync {
     return {
       topics,
       collected,
+      ...(disk && after === "" && { marks: disk.nextMarks() }),
       next: all.length > chosen.length ? cursorOf(chosen.at(-1)?.id) : "",
     };
   }

@@ -76,6 +76,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "47 read-last-firings",
     "48 read-standing",
     "49 read-silence-matches",
+    "50 compare-disk",
   ]);
 });
 

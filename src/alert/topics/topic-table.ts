@@ -356,6 +356,20 @@ export class TopicTable {
     await this.#store.flush();
   }
 
+  /** Removes a firing alert, as if it had never been raised. */
+  forget(id: string, eventId: string): void {
+    const topic = this.#topics.get(id);
+    const state = topic?.states.get(eventId);
+    if (topic === undefined || state === undefined) return;
+    this.#forget(topic, state);
+    for (const watcher of this.#watchers) watcher(id, eventId, undefined);
+  }
+
+  /** Resolves when all states are on disk. */
+  flush(): Promise<void> {
+    return this.#store.flush();
+  }
+
   /** Restores a deletion's cutoff: events stamped up to `before` are discarded. */
   recallDeletion(id: string, before: number): void {
     const known = this.#deletions.get(id) ?? 0;

@@ -215,6 +215,11 @@ export class RpcConnection {
     }
   }
 
+  /** Measures the peer's clock without waiting for the next keepalive. */
+  readClock(): void {
+    if (!this.#closed && this.#peer !== undefined) this.#sendPing();
+  }
+
   /** Closes the connection and rejects all in-flight calls. Idempotent. */
   close(why: string, code?: CloseCode): void {
     if (this.#closed) return;

@@ -128,6 +128,10 @@ export class Connections {
     return this.#ring.report(this.#deps.clock.monoMs());
   }
 
+  readClocks(): void {
+    for (const connection of this.#open.keys()) connection.readClock();
+  }
+
   /**
    * `slept` is true if this process was paused since the last tick. Unused connections share a
    * budget of pings, except those to `doubted` members, whose failure has to be confirmed quickly.

@@ -237,6 +237,11 @@ export class PeerPool implements Rpc, EncryptionStatus {
     this.#clockListeners.push(listener);
   }
 
+  /** Makes every connection report to `onClock` again. */
+  readClocks(): void {
+    this.#connections.readClocks();
+  }
+
   /**
    * Replaces the keys, and closes connections whose negotiated encryption is no longer allowed.
    * `join` overrides the keys for join connections, whose caller may lack a generated key.

@@ -68,6 +68,7 @@ export async function openCluster(base: Base, closers: Closers): Promise<OpenClu
   const problem = addressProblem(settings, membership);
   for (const warning of exposureWarnings(settings, membership)) log.warn(warning);
   const rpc: PeerPool = makeRpc(options, log, membership, closers);
+  run.clock.follow({ membership, rpc });
   const needsPorts = !membership.isAlone || settings.autoJoin !== undefined;
   const names = makeOwnNames(options, log, needsPorts);
   registry.findings.push(() => [
@@ -218,7 +219,7 @@ function makeRpc(
 ): PeerPool {
   const { rpcTls: files } = settings;
   const tls = files && readRpcTls(files);
-  const rpc = new PeerPool(run.clock, run.random, log, {
+  const rpc = new PeerPool(run.clock.system, run.random, log, {
     bind: settings.rpcBind,
     boot: membership.boot,
     calls: CALLS,

@@ -47,6 +47,7 @@ import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
 import { sharePeriods } from "#tasks/cluster/calls/share-periods.ts";
 import { syncTasks } from "#tasks/cluster/calls/sync-tasks.ts";
+import { compareDisk } from "#topics/calls/compare-disk.ts";
 import { digestTopics } from "#topics/calls/digest-topics.ts";
 import { probeOwner } from "#topics/calls/probe-owner.ts";
 import { pushHandlers } from "#topics/calls/push-handlers.ts";
@@ -104,4 +105,5 @@ export const CALLS: readonly Call[] = [
   readLastFirings, // 47
   readStanding, // 48
   readSilenceMatches, // 49
+  compareDisk, // 50
 ];

@@ -12,6 +12,7 @@ import { loadKind } from "#apply/load/load-table.ts";
 import { apiTokenKind, userKind } from "#auth/records.ts";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
 import { tokenUseKind } from "#auth/token-uses.ts";
+import { MajorityClock } from "#cluster/majority-clock.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { joinAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -57,6 +58,7 @@ import { engineRuns } from "#tasks/snapshots/engine-run.ts";
 import { nodeSnapshots, snapshotSegments } from "#tasks/snapshots/node-snapshots.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { ARCHIVE_KINDS } from "#topics/resolved-archive.ts";
+import { diskMarks } from "#topics/restored-disk.ts";
 import { forgetCluster } from "../cluster/new-member.ts";
 import { REPLICATION_KINDS } from "../cluster/replication-tables.ts";
 import { Identity } from "../process/identity.ts";
@@ -87,7 +89,7 @@ export interface ServerNames {
 }
 
 export interface Base {
-  readonly run: RunOptions;
+  readonly run: RunOptions & { readonly clock: MajorityClock };
   readonly log: Log;
   readonly identity: Identity;
   readonly store: TolerantStore;
@@ -111,6 +113,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...GROUP_KINDS,
   lateAlerts,
   probedHosts,
+  diskMarks,
   chatMessages,
   ...REPLICATION_KINDS,
   suspensionTable,
@@ -136,8 +139,9 @@ export async function openBase(
   run: RunOptions,
   closers: Closers,
 ): Promise<Base> {
-  const { clock, random, logWriter } = run;
+  const { random, logWriter } = run;
   const { log } = logWriter;
+  const clock = new MajorityClock(run.clock, log.with({ service: "cluster" }));
   const identity = Identity.open(file.data_dir, random);
   const storageLog = log.with({ service: "storage" });
   const store = new TolerantStore(openStore(file, run, identity), clock, storageLog);
@@ -148,7 +152,7 @@ export async function openBase(
   const config = overrides.current();
   setLocalZone(machineZone(process.env["TZ"]));
   return {
-    run,
+    run: { ...run, clock },
     log,
     identity,
     store,

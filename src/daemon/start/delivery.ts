@@ -15,6 +15,7 @@ import { Standing } from "#ownership/standing.ts";
 import { ClusterTopics } from "#topics/cluster-topics.ts";
 import { HandlerReplication } from "#topics/handler-replication.ts";
 import { replicatedTopics } from "#topics/replicated-topics.ts";
+import { RestoredDisk } from "#topics/restored-disk.ts";
 import { TopicSync } from "#topics/topic-sync.ts";
 import type { MemberPorts } from "../features.ts";
 import type { Member } from "../member.ts";
@@ -74,11 +75,15 @@ export function openDelivery(
     { fullSyncMs },
   );
   registry.add(handlers);
-  const topicSync = new TopicSync({
+  const syncParts = {
     ...parts,
     states: alerts.topics,
-    isShared: (topic, member) =>
+    isShared: (topic: string, member: MemberId) =>
       isShared(topic) ? !alerts.replayTopics.has(topic) : ownership.sharesInline(topic, member),
+  };
+  const topicSync = new TopicSync({
+    ...syncParts,
+    disk: registry.add(new RestoredDisk(syncParts)),
   });
   registry.add(topicSync);
   alerts.connectPeers({

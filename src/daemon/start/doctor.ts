@@ -49,7 +49,7 @@ interface DoctorParts extends Features {
 export function openDoctor(parts: DoctorParts): ClusterDoctor {
   const { membership, registry, rpc, settings } = parts.cluster;
   const doctor = new Doctor({
-    clock: parts.base.run.clock,
+    clock: parts.base.run.clock.system,
     rpc,
     membership,
     paths: membership,

@@ -53,6 +53,8 @@ export class RouteGroups {
   readonly #deps: RouteGroupsDeps;
   /** The records that have changed since `findMissing`. */
   readonly #unchecked = new Set<GroupRecord>();
+  /** The value of `OtherTopics.knownUntil` at the last `prune`. */
+  #knownUntil = Number.NEGATIVE_INFINITY;
 
   constructor(context: RoutesContext, deps: RouteGroupsDeps) {
     const { buffer, clock } = context;
@@ -181,6 +183,12 @@ export class RouteGroups {
     }
   }
 
+  /** Call before an alert is removed whose receivers need no recovery. */
+  forget(topic: string, id: string): void {
+    for (const alert of this.grouped(topic, id))
+      for (const group of alert.groups) this.#drop(alert, group);
+  }
+
   /** Sorts all alerts again, after a start or a new configuration. */
   rebuild(): void {
     const { clock, topics } = this.#context;
@@ -274,11 +282,15 @@ export class RouteGroups {
   }
 
   /**
-   * Removes the records of groups that are gone. In a cluster they stay for a day, so that a member
-   * that returns with an open alert learns that its recovery was sent.
+   * Removes the records of groups that are gone. In a cluster they stay for a day, and until every
+   * member has the recoveries, so that one that returns with an open alert learns that they were sent.
    */
   prune(): void {
-    const { clock, ownership } = this.#context;
+    const { clock, others, ownership } = this.#context;
+    // The earlier value counts too, so that a returning member has had time to fetch the completions.
+    const earlier = this.#knownUntil;
+    this.#knownUntil = others.knownUntil?.() ?? clock.monoMs();
+    const knownUntil = ownership.isAlone() ? Infinity : Math.min(earlier, this.#knownUntil);
     const keptMs = ownership.isAlone() ? DELETED_HANDLER_KEPT_MS : RECOVERED_KEPT_MS;
     this.groups.dropStored();
     for (const record of this.records.all()) {
@@ -290,7 +302,7 @@ export class RouteGroups {
         clock.monoMs() - record.unusedSince,
         clock.now().ms - record.coveredMs,
       );
-      if (idleMs < keptMs) continue;
+      if (idleMs < keptMs || knownUntil < record.unusedSince) continue;
       this.records.remove(record);
       if (this.records.of(record.id).length === 0)
         ownership.forgetAlert(RULES_TOPIC, TURN_PREFIX + record.id);

@@ -183,7 +183,10 @@ export class AlertService {
     const left = new DeletedTaskAlerts();
     const shared = { components, maintenance: this.#maintenance, history, left, deleted };
     const settled = this.settled.bind(this);
-    this.topics = new LocalTopics(context, shared);
+    this.topics = new LocalTopics(context, {
+      ...shared,
+      ended: (task, id) => this.#engine?.forgetAlert(task, id),
+    });
     this.nodes = new NodeTopics(context, { ...shared, handlers, publish, settled });
     this.sink = this.#openSink();
     this.reports = this.#openReports(tools);

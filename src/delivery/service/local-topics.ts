@@ -6,7 +6,7 @@ import { type Level, OK } from "#alert/level.ts";
 import type { TopicDeletion, TopicInfo, TopicStates, Topics } from "#alert/ports.ts";
 import type { StateSummary } from "#alert/topics/topic-store.ts";
 import { isInlineTopicId, type TopicTable } from "#alert/topics/topic-table.ts";
-import type { DeliveryContext } from "../context.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import type { DeletedAlerts } from "../reconcile/deleted-alerts.ts";
 import type { LogMaintenance } from "../reconcile/log-maintenance.ts";
 import { isGroupTurn } from "../routes/turn-events.ts";
@@ -17,13 +17,15 @@ interface LocalTopicsDeps {
   readonly left: DeletedTaskAlerts;
   readonly deleted: DeletedAlerts;
   readonly history: HistoryRecorder | undefined;
+  /** Makes the task's alert nodes forget the alert's level. */
+  ended(task: string, id: string): void;
 }
 
 export class LocalTopics implements TopicStates {
-  readonly #context: DeliveryContext;
+  readonly #context: FullContext;
   readonly #deps: LocalTopicsDeps;
 
-  constructor(context: DeliveryContext, deps: LocalTopicsDeps) {
+  constructor(context: FullContext, deps: LocalTopicsDeps) {
     this.#context = context;
     this.#deps = deps;
   }
@@ -121,6 +123,25 @@ export class LocalTopics implements TopicStates {
       this.#deps.maintenance.forgetTopic(topic, deletion?.before);
     });
     await deleted;
+  }
+
+  /** Removes an alert whose recovery was sent long ago, and everything that is owed for it. */
+  forget(topic: string, id: string): void {
+    const { ownership, records, routing, topics } = this.#context;
+    const task = topics.event(topic, id)?.task;
+    routing.turns?.routeGroups.forget(topic, id);
+    for (const log of records.of(topic)) {
+      const record = log.records.get(id);
+      if (record !== undefined) records.remove(record);
+    }
+    topics.forget(topic, id);
+    ownership.forgetAlert(topic, id);
+    this.#deps.history?.forgetAlert(topic, id);
+    if (task) this.#deps.ended(task, id);
+  }
+
+  flush(): Promise<void> {
+    return this.#context.topics.flush();
   }
 
   /** Restores a deletion from before a restart. Events stamped up to `before` are discarded. */

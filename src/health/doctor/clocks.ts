@@ -10,7 +10,7 @@ import type { ClockOffset, Problem } from "./report.ts";
 const CLOCK_MAX_MS = 1_000;
 
 const HINT =
-  "synchronize the clocks with NTP or chrony; a member with a wrong clock alerts wrongly once the others are down";
+  "synchronize the clocks with NTP or chrony; a member with a wrong clock alerts wrongly unless it can follow a majority of members whose clocks agree";
 
 export interface ClockContext {
   /** The name of the member whose clock is the reference. */

@@ -6,6 +6,8 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { Count, listOf, type Schema, Text } from "#lib/decoder.ts";
+import { DISK_MARKS_MAX } from "../limits.ts";
+import { DiskMark } from "./compare-disk.ts";
 
 const TOPICS_MAX = 100_000;
 
@@ -21,6 +23,8 @@ const DigestResponse = Type.Object({
   topics: listOf(TopicDigest, TOPICS_MAX),
   /** The number of collected events for each entry of `topics`. Absent if unknown. */
   collected: Type.Optional(listOf(Count, TOPICS_MAX)),
+  /** On the first page. See `restored-disk.ts`. Releases before 1.9.0 omit it. */
+  marks: Type.Optional(listOf(DiskMark, DISK_MARKS_MAX)),
   /** Cursor for the next page. Empty on the last page. */
   next: Text,
 });

@@ -1,6 +1,7 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
 import type { HandlerKind } from "#alert/handlers/handler.ts";
+import { MajorityClock } from "#cluster/majority-clock.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { startTasks } from "#daemon/features.ts";
@@ -42,6 +43,8 @@ export interface ServerDeps {
   readonly posts?: IoPorts["posts"];
   canConnect?(url: string, timeoutMs: number): Promise<boolean>;
   isDiskFull?(): boolean;
+  /** As in the daemon. Without it, a wrong clock takes effect, as it does without a majority. */
+  readonly followsMajority?: boolean;
   onStorageOperation(name: string): void;
 }
 
@@ -62,7 +65,9 @@ export class Server implements Program {
 
   constructor(world: World, member: SimMember, deps: ServerDeps) {
     const { receivers, log, partitioned = [], onStorageOperation } = deps;
-    const clock = new MemberClock(world.clock, member, member.boot);
+    const system = new MemberClock(world.clock, member, member.boot);
+    const majority = deps.followsMajority ? new MajorityClock(system, log) : undefined;
+    const clock = majority ?? system;
     const random = new SeededRandom(world.seed * 31 + member.index * 7907 + member.boot);
     const store = new KillableStore(member.platter, clock, onStorageOperation);
     if (deps.isDiskFull) store.isFull = deps.isDiskFull;
@@ -70,7 +75,8 @@ export class Server implements Program {
     this.clock = clock;
     this.#store = store;
     const onRemoved = (): void => this.#wired.suspension.begin();
-    this.membership = new SimMembership(world, member, { ...common, onRemoved });
+    this.membership = new SimMembership(world, member, { ...common, clock: system, onRemoved });
+    majority?.follow({ membership: this.membership, rpc: this.membership.rpc });
 
     const { membership } = this;
     this.#wired = wireMember({

@@ -6,6 +6,7 @@ import { PEOPLE } from "./messages.ts";
 import { Site, TWILIO_TOKEN } from "./site.ts";
 import {
   ACK_DURATION,
+  CLOCKS,
   edited,
   GROUP_INTERVAL,
   GROUP_WAIT,
@@ -89,6 +90,8 @@ class Player {
   readonly #silences = new Map();
   readonly #down = new Set();
   #checkInAt = 0;
+  /** The one member whose clock is set, or whose disk is restored. */
+  #misled;
 
   constructor(site, setup) {
     this.#site = site;
@@ -138,7 +141,18 @@ class Player {
       const topic = (await this.#alerts())[0]?.topic ?? "prometheus";
       return site.impair(kind, topic, HOSTS.indexOf(host));
     }
+    if (kind in CLOCKS || kind === "snapshot") {
+      const topic = (await this.#alerts())[0]?.topic ?? "prometheus";
+      this.#misled ??= site.ownerOf(topic, HOSTS.indexOf(host));
+      if (kind === "snapshot") this.#misled.keepOldDisk();
+      else site.setClock(this.#misled, CLOCKS[kind] * 1000);
+      return {};
+    }
     switch (kind) {
+      case "days":
+        return site.skipDays(2);
+      case "restore":
+        return site.start(this.#misled, true);
       case "heal":
         return site.outage ? site.outage.heal(at) : false;
       case "reboot":

@@ -1,22 +1,30 @@
 /**
  * Plays stories, and prints each one that breaks a rule. A single story also prints its messages.
  *
- *   bun test/sim/paging/run.ts FIRST-LAST [--shrink] [--first] [--delayed]
+ *   bun test/sim/paging/run.ts FIRST-LAST [--shrink] [--first] [--delayed | --misled]
  *   bun test/sim/paging/run.ts 'group=false: 0 crit alpha, 20 ack alpha'
  */
 
 import { parseArgs } from "node:util";
 import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
-import { delayedStoryOf, formatStory, parseStory, storyOf, TUTORIAL } from "./story.ts";
+import {
+  delayedStoryOf,
+  formatStory,
+  misledStoryOf,
+  parseStory,
+  storyOf,
+  TUTORIAL,
+} from "./story.ts";
 
 const options = {
   shrink: { type: "boolean" },
   first: { type: "boolean" },
   delayed: { type: "boolean" },
+  misled: { type: "boolean" },
 } as const;
 const { positionals, values } = parseArgs({ options, allowPositionals: true });
-const generate = values.delayed ? delayedStoryOf : storyOf;
+const generate = (values.delayed && delayedStoryOf) || (values.misled && misledStoryOf) || storyOf;
 
 /** Drops actions and parts of the setup for as long as the same rule is broken. */
 async function shrink(story, rule) {

@@ -68,6 +68,8 @@ export class Site {
   readonly #apps = new WeakMap();
   readonly #config;
   #beganMs = 0;
+  /** That of a correct clock. */
+  #wallOffsetMs = 0;
   #hasRequests = false;
   readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, { body, signal }) => {
     const member = requester.getStore();
@@ -100,6 +102,7 @@ export class Site {
       config,
       settings: owners < members && isPosted ? { routeTopics: [] } : {},
       isMonitored: health,
+      followsMajority: true,
       isDiskFull: () => this.lacks(member, "disk"),
       canConnect: (url, timeoutMs) => this.#canConnect(member, url, timeoutMs),
       log: silentLog,
@@ -111,6 +114,7 @@ export class Site {
       for (const member of this.sim.members)
         member[isPosted ? "redundancy" : "taskRedundancy"] = owners;
     this.sim.form();
+    this.#wallOffsetMs = this.sim.members[0].wallOffsetMs;
   }
 
   /** Seconds since `begin`. */
@@ -119,7 +123,7 @@ export class Site {
   }
 
   get wallMs(): number {
-    return serverOf(this.sim.ready()[0]).clock.now().ms;
+    return Math.floor(this.#wallOffsetMs + this.sim.clock.now);
   }
 
   /** The member that people and jobs use. */
@@ -138,10 +142,36 @@ export class Site {
     return !this.lacks(member, "receivers") || this.working.has(new URL(url).origin);
   }
 
+  /** Returns the member that sends for the topic, or one of the next. */
+  ownerOf(topic, rank) {
+    const id = serverOf(this.entrance).cluster.ownership.owners(topic).acting[rank];
+    return this.sim.members.find((one) => one.id === id);
+  }
+
+  /** Sets a member's clock to this far ahead of the correct time. */
+  setClock(member, aheadMs) {
+    member.wallOffsetMs = this.#wallOffsetMs + aheadMs;
+  }
+
+  /** The running members are off for some days. Their restart makes them see the age of their recoveries. */
+  async skipDays(days) {
+    const running = this.sim.ready();
+    for (const member of running) member.crash(false);
+    this.#wallOffsetMs += days * 86_400_000;
+    for (const member of this.sim.members) this.setClock(member, 0);
+    for (const member of running) await this.start(member);
+  }
+
+  async start(member, useOldDisk = false) {
+    member.crash(false);
+    member.start(useOldDisk);
+    while (!this.sim.ready().includes(member)) await this.until(this.now + 0.1);
+  }
+
   /** Impairs the member that sends for the topic, or the next one. */
   impair(kind, topic, rank) {
-    const id = serverOf(this.entrance).cluster.ownership.owners(topic).acting[rank];
-    const member = this.sim.members.find((one) => one.id === id);
+    const member = this.ownerOf(topic, rank);
+    const { id } = member;
     const { members } = serverOf(member).membership.view();
     this.outage = new Outage(this, member, kind);
     return { member: member.index, address: members.find((one) => one.id === id).apiAddress };

@@ -6,7 +6,16 @@ import { repeats } from "#test/support/tier.ts";
 import { PAGING_BUGS } from "../bugs/paging-bugs.ts";
 import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
-import { AFTER, delayedStoryOf, KINDS, MANAGER, NEXT, parseStory, storyOf } from "./story.ts";
+import {
+  AFTER,
+  delayedStoryOf,
+  KINDS,
+  MANAGER,
+  misledStoryOf,
+  NEXT,
+  parseStory,
+  storyOf,
+} from "./story.ts";
 
 const ALL_SEEDS = 2_700;
 
@@ -25,6 +34,14 @@ test.each(repeats(seeds(40, 300), 8))(
   "the rules hold for a delayed rota with seed %i",
   async (seed) => {
     const story = delayedStoryOf(seed);
+    expect(counts.check(story, await play(story))).toEqual([]);
+  },
+);
+
+test.each(repeats(seeds(16, 100), 2))(
+  "the rules hold for a wrong clock or a restored disk with seed %i",
+  async (seed) => {
+    const story = misledStoryOf(seed);
     expect(counts.check(story, await play(story))).toEqual([]);
   },
 );

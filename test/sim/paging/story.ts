@@ -41,6 +41,9 @@ export const OUTAGES = {
   fill: ["disk"],
 };
 
+/** The actions that set one member's clock, each with its error in seconds. */
+export const CLOCKS = { ahead: 600, behind: -180, ntp: 0 };
+
 /** Just before and after each timer and the five minutes in which an alert returns. */
 const GAPS = [2, 8, 20, 42, 100, 170, 200, 280, 320, 430, 610];
 
@@ -194,6 +197,52 @@ export function delayedStoryOf(seed) {
   const gaps = [20, 100, 200, 340, 340, 520];
   add(pick(kinds), pause === "snooze" ? gaps.map((gap) => gap + ACK_DURATION) : gaps);
   for (let i = 0; i < 2; i++) add(pick([...kinds, "crit", "inhibit"]), gaps);
+  return { setup, actions };
+}
+
+/** One member of three gets a wrong clock during an incident, or its disk is restored days after one. */
+export function misledStoryOf(seed) {
+  const pick = pickerOf(`misled ${seed}`);
+  const isRestored = seed % 2 === 0;
+  const setup = {
+    ...TUTORIAL,
+    members: 3,
+    owners: 3,
+    source: pick(["disk", "disk", "webhook", isRestored ? "pager" : "job"]),
+    policy: pick(["short", "steps"]),
+    group: pick([true, true, false]),
+    fallback: pick(["none", "pagerduty"]),
+    // A job that checks in all the time would be missed while the site is off.
+    health: !isRestored,
+  };
+  const actions = [];
+  const add = (kind, gaps, host = HOSTS[0]) => {
+    let at = (actions.at(-1)?.at ?? 0) + pick(gaps);
+    while (actions.some((one) => one.at === at - 300)) at += 3;
+    actions.push({ at, kind, host });
+  };
+  if (isRestored) {
+    add("crit", [0]);
+    add("snapshot", [8, 42, 200], pick(HOSTS));
+    if (pick([true, false])) add("ack", [8, 200]);
+    add("ok", [20, 200]);
+    add("days", [100]);
+    // The members purge the recovery meanwhile.
+    add("restore", [1_300]);
+    add("crit", [42, 200], pick(HOSTS.slice(0, 2)));
+    return { setup, actions };
+  }
+  const kinds = pick([
+    ["crit", "clock"],
+    ["clock", "crit"],
+  ]).concat(
+    Array.from({ length: 3 }, () => pick(["crit", "ack", "snooze", "silence", "ok", "ntp"])),
+  );
+  for (const [i, kind] of kinds.entries()) {
+    const gaps = i === 0 ? [0] : [8, 42, 100, 200];
+    if (kind === "clock") add(pick(["ahead", "ahead", "behind"]), gaps, pick(HOSTS));
+    else add(kind, gaps, i < 2 ? HOSTS[0] : pick(HOSTS.slice(0, 2)));
+  }
   return { setup, actions };
 }
 

@@ -1,0 +1,60 @@
+import { expect, test } from "bun:test";
+import { MajorityClock } from "#cluster/majority-clock.ts";
+import { silentLog } from "#lib/log.ts";
+
+const [NOW_MS, HOUR] = [1_700_000_000_000, 3_600];
+
+/** Errors are in seconds ahead of the correct time. */
+function memberOf(size: number) {
+  const state = { ownError: 0, reads: 0 };
+  const now = () => ({ ms: NOW_MS + state.ownError * 1000, ns: 0 });
+  const clock = new MajorityClock({ now, monoMs: () => 5, after: (_, run) => run() }, silentLog);
+  const rpc = {
+    onClock: (listener) => (rpc.report = listener),
+    onConnectionChange: (listener) => (rpc.change = listener),
+    readClocks: () => state.reads++,
+  };
+  clock.follow({ membership: { view: () => ({ members: Array(size) }) }, rpc });
+  const hear = (...errors) => {
+    for (const [i, error] of errors.entries())
+      rpc.report(`m${i}`, { offsetMs: (error - state.ownError) * 1000, errorMs: 1 });
+  };
+  return { state, rpc, hear, error: () => (clock.now().ms - NOW_MS) / 1000 };
+}
+
+test.each([
+  ["is ahead of two that agree", 3, 600, [0, 0], 0],
+  ["is a week behind them", 3, -168 * HOUR, [0, 0], 0],
+  ["is a few seconds off", 3, 8, [0, 0], 8],
+  ["is correct beside a wrong one", 3, 0, [0, 600], 0],
+  ["is one of three that all differ", 3, 600, [0, -600], 600],
+  ["hears only one of two others", 3, 600, [0], 600],
+  ["is one of two", 2, 600, [0], 600],
+  ["hears two of four others", 5, 600, [0, 0], 600],
+  ["hears three that agree, and a wrong one", 5, 600, [0, -900, 0, 0], 0],
+  ["is correct beside two that have booted in 1970", 3, 0, [-1.7e9, -1.7e9], 0],
+])("the error of a member whose clock %s", (_, size, own, others, expected) => {
+  const { error, hear, state } = memberOf(size);
+  state.ownError = own;
+  hear(...others);
+  expect(error()).toBe(expected);
+});
+
+test("a step of one clock is never seen, and a step of all clocks is followed", () => {
+  const { error, hear, state } = memberOf(3);
+  hear(0, 0);
+  state.ownError = 600;
+  expect([error(), state.reads]).toEqual([0, 1]);
+  hear(600, 600);
+  expect(error()).toBe(600);
+});
+
+test("a member that loses the others keeps its correction until its clock is set", () => {
+  const { error, hear, rpc, state } = memberOf(3);
+  state.ownError = 600;
+  hear(0, 0);
+  for (const id of ["m0", "m1"]) rpc.change(id, "lost");
+  expect(error()).toBe(0);
+  state.ownError = 2;
+  expect(error()).toBe(2);
+});
