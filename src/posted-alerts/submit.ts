@@ -43,6 +43,10 @@ export async function submitAlerts(
   if (errors.length > 0) throw new InvalidAlertsError("invalid", errors.join("; "));
 }
 
+export function hasValidLabels(alert: PostedAlert): boolean {
+  return typeof withCheckedLabels(alert) !== "string";
+}
+
 /** As in Prometheus, an empty label is the same as a missing one. */
 function withCheckedLabels(alert: PostedAlert): PostedAlert | string {
   const { labels } = alert;

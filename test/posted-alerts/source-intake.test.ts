@@ -1,8 +1,9 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { decodeWebhook } from "#http/sources/webhook.ts";
 import { submitReports } from "#posted-alerts/sources/intake.ts";
 import { mappingOf } from "#posted-alerts/sources/mapping.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
+import { KillableStore } from "#test/sim/histories/disk.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import fc from "#test/support/fc.ts";
 import { repeats } from "#test/support/tier.ts";
@@ -194,4 +195,50 @@ test("events that never pause notify again after twelve hours", () => {
     post(sns("Backup", { MessageId: `m${i}` }));
   }
   expect(sent(43_600)).toEqual(["+Backup", "+Backup"]);
+});
+
+describe("a list of alerts", () => {
+  const CHECKS = {
+    id: "probes",
+    alerts: "checks",
+    name: "CheckFailed",
+    labels: { host: "{{ .host }}" },
+    resolved: '{{ eq .state "up" }}',
+  };
+  const checks = (count, state = "down") =>
+    Array.from({ length: count }, (_, i) => ({ host: `web${i}`, state }));
+
+  test("shares its commits, and is on disk when the request ends", () => {
+    const { firing, killAll, post, site } = open(1, CHECKS);
+    using commits = spyOn(KillableStore.prototype, "commit");
+    post({ checks: checks(1_000) });
+    expect(commits.mock.calls.length).toBeLessThanOrEqual(30);
+    killAll();
+    site.at(5);
+    expect(firing()).toHaveLength(1_000);
+  });
+
+  test.each([
+    ["down up", 0],
+    ["up down", 1],
+    ["down up down", 1],
+  ])("keeps the order of the messages about one alert: %s", (states, count) => {
+    const { firing, post } = open(1, CHECKS);
+    post({ checks: states.split(" ").flatMap((state) => checks(1, state)) });
+    expect(firing()).toHaveLength(count);
+  });
+
+  test("stores the valid alerts beside an invalid one, and its retry sends nothing again", () => {
+    const { firing, sent, site } = open(1);
+    const labels = Object.fromEntries(checks(1_000).map(({ host }) => [host, "x".repeat(500)]));
+    const reports = checks(150).map(({ host }, i) => ({
+      ...{ source: "probes", key: host, status: "firing", severity: "critical", quietMs: 60_000 },
+      ...{ annotations: {}, labels: { alertname: "Down", host, ...(i === 3 && labels) } },
+    }));
+    const submit = () => site.call((server) => submitReports(reports, {}, intakeDeps(server)));
+    expect(submit).toThrow("its labels have more than");
+    expect([firing().length, sent(20).length]).toEqual([149, 1]);
+    expect(submit).toThrow("its labels have more than");
+    expect(sent(40)).toHaveLength(1);
+  });
 });

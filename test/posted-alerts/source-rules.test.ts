@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { EVENT_TYPES } from "#posted-alerts/sources/aws-event-types.ts";
 import { fromEmail, readEmail } from "#posted-alerts/sources/email.ts";
 import { mappingOf } from "#posted-alerts/sources/mapping.ts";
-import { saveReceipt } from "#posted-alerts/sources/receipts.ts";
+import { saveReceipts } from "#posted-alerts/sources/receipts.ts";
 import { confinedToTeam } from "#posted-alerts/sources/team-sources.ts";
 import fc from "#test/support/fc.ts";
 import { repeats } from "#test/support/tier.ts";
@@ -337,7 +337,7 @@ describe("after an upgrade from 1.8.0", () => {
   test("an alert that a future time has muted fires again, and is ordered again", () => {
     const site = new SourceSite();
     const [recovery] = reportsOf(alarm(false, YEAR));
-    site.cluster.call((server) => saveReceipt(recovery, intakeDeps(server)));
+    site.cluster.call((server) => saveReceipts([recovery], intakeDeps(server)));
     site.post(alarm(true, 0));
     expect(site.pagesAfter(60)).toBe(1);
     site.post(alarm(false, 60));
