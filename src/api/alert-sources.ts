@@ -97,6 +97,9 @@ export const CheckInJob = named("CheckInJob", {
   warning: optional(string("A warning about a probable mistake in the check-in request.")),
   labels: map(string()),
   exit: integer(),
+  "failed-report": optional(
+    string("The subject of the email that reported the last run as failed."),
+  ),
   last: time(),
   due: time("The deadline for the next check-in. After this time, the run counts as missed."),
   state: optional(oneOf(["ok", "failed", "missed", "hung"])),

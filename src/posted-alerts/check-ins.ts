@@ -18,6 +18,7 @@ import { formatTime } from "#lib/time.ts";
 import { expectedFromMs, type Schedule, timeAllowedMs } from "./check-in-schedule.ts";
 import { CHECK_IN_STARTUP_MS, CHECK_IN_SWEEP_MS, CHECK_INS_MAX } from "./limits.ts";
 import { idOf, type PostedAlert } from "./posted-alert.ts";
+import { isInFuture } from "./sources/report.ts";
 
 const CheckIn = Type.Object({
   job: Text,
@@ -34,6 +35,9 @@ const CheckIn = Type.Object({
   /** The end of a failed run's output, and the subject of the email that reported it. */
   output: Type.Optional(Text),
   subject: Type.Optional(Text),
+  /** The date of the email that reported the run, in Unix ms, and a hash of its message ID. */
+  emailMs: Type.Optional(Type.Number()),
+  emailId: Type.Optional(Text),
   /** The number of failed runs in a row, and how many of them raise no alert. */
   failures: Type.Optional(Type.Number()),
   allowedFailures: Type.Optional(Type.Number()),
@@ -47,7 +51,7 @@ const CheckIn = Type.Object({
 });
 export type CheckIn = Static<typeof CheckIn>;
 
-export type RunResult = Pick<CheckIn, "exitCode" | "output" | "subject">;
+export type RunResult = Pick<CheckIn, "emailId" | "emailMs" | "exitCode" | "output" | "subject">;
 
 type JobName = Pick<CheckIn, "job" | "instance">;
 
@@ -266,8 +270,13 @@ export class CheckIns {
     return warning;
   }
 
-  /** Like `record`, for a run that brings no settings of its own. */
+  /** Like `record`, for a run that brings no settings of its own. Ignores a repeated or an older email. */
   async recordDeclared(declaration: Declaration, result: RunResult): Promise<void> {
+    const { emailId, emailMs = 0 } = this.#deps.table.get(keyOf(declaration)) ?? {};
+    const isRepeated = emailId !== undefined && emailId === result.emailId;
+    const isOlder =
+      (result.emailMs ?? emailMs) < emailMs && !isInFuture(emailMs, this.#deps.clock.now().ms);
+    if (isRepeated || isOlder) return;
     const { "allowed-failures": allowedFailures = 0, instance, job, labels = {} } = declaration;
     const run = { job, ...(instance && { instance }), labels, allowedFailures, ...result };
     await this.record(

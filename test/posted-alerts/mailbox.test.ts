@@ -105,10 +105,10 @@ describe("an email as a check-in", () => {
   function open(declaration = JOB, owner?) {
     const site = new SourceSite();
     site.cluster.call(({ tasks }) => tasks.checkIns.declare(declaration));
-    async function mail(subject, recipients = [`${NAS}@a`]) {
+    async function mail(subject, recipients = [`${NAS}@a`], headers = "") {
       const server = serverOf(site.cluster.sim.members[0]);
       const deps = { ...intakeDeps(server), checkIns: server.tasks.checkIns, log, tokens };
-      const bytes = Buffer.from(`Subject: ${subject}\n\ndisk full`);
+      const bytes = Buffer.from(`${headers}Subject: ${subject}\n\ndisk full`);
       let isDone = false;
       const mailbox = mailboxOf({ ...deps, teamOf: () => owner });
       const done = mailbox.receive({ recipients, hasNullSender: false, bytes }).finally(() => {
@@ -122,6 +122,29 @@ describe("an email as a check-in", () => {
     }
     return { site, mail, names: () => site.firing().map(({ tags }) => tags.alertname) };
   }
+
+  const sent = (site, secondsAgo, id) =>
+    `Date: ${new Date(1.7e12 + (site.second - secondsAgo) * 1000).toUTCString()}\nMessage-ID: <${id}@a>\n`;
+
+  test.each([
+    ["an older success resolves no failure", "failed", "succeeded", 7_200, ["JobFailed"]],
+    ["an older failure raises nothing after a success", "succeeded", "failed", 7_200, []],
+    ["a failure with a date that is years off counts", "succeeded", "failed", 1e8, ["JobFailed"]],
+  ])("%s", async (_name, first, second, secondsAgo, expected) => {
+    const { mail, names, site } = open();
+    await mail(`Backup ${first}`, undefined, sent(site, 0, 1));
+    await mail(`Backup ${second}`, undefined, sent(site, secondsAgo, 2));
+    expect(names()).toEqual(expected);
+  });
+
+  test("a report that is delivered twice counts as one run", async () => {
+    const { mail, names, site } = open({ ...JOB, "allowed-failures": 1 });
+    const headers = sent(site, 0, 1);
+    for (let i = 0; i < 2; i++) await mail("Backup failed", undefined, headers);
+    expect(names()).toEqual([]);
+    await mail("Backup failed", undefined, sent(site, 0, 2));
+    expect(names()).toEqual(["JobFailed"]);
+  });
 
   test("a report raises nothing, a missing one raises JobMissed, and the next resolves it", async () => {
     const { mail, names, site } = open();

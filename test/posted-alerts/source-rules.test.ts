@@ -399,3 +399,22 @@ describe("a team's source", () => {
     expect(site.firing()).toEqual([]);
   });
 });
+
+test("a pipeline that forwards every state pages for its first start and for each failure", () => {
+  const site = new SourceSite();
+  const pages = ["STARTED", "SUCCEEDED", "STARTED", "SUCCEEDED", "STARTED", "FAILED"].map(
+    (state) => {
+      const detail = { pipeline: "shop", state };
+      site.post(awsEvent("CodePipeline Pipeline Execution State Change", detail, site.second));
+      return site.pagesAfter(400);
+    },
+  );
+  expect(pages).toEqual([1, 0, 0, 0, 0, 1]);
+});
+
+test("a resolved finding does not hide a new one in the same event", () => {
+  const site = new SourceSite();
+  const findings = ["RESOLVED", "NEW"].map((Status, i) => ({ Id: `f${i}`, Workflow: { Status } }));
+  site.post(awsEvent("Security Hub Findings - Imported", { findings }, site.second));
+  expect(site.pagesAfter(100)).toBe(1);
+});

@@ -18,7 +18,8 @@ export function checkInLines(
     one.awaited ? "never" : formatLocalTime(one.last, timeZone),
     formatLocalTime(one.due, timeZone),
     [
-      one.exit !== 0 && `exit code ${one.exit}`,
+      one.exit !== 0 &&
+        (one["failed-report"] === undefined ? `exit code ${one.exit}` : "reported by email"),
       one.started && `running since ${formatLocalTime(one.started, timeZone)}`,
       one.warning,
     ]

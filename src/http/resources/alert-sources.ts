@@ -85,6 +85,7 @@ export const alertSources = [
       warning: one.warning || undefined,
       labels: one.labels,
       exit: one.exitCode,
+      "failed-report": one.subject,
       last: formatTime(one.atMs, 0),
       due: formatTime(one.dueMs, 0),
       state: stateOfJob(one, clock.now().ms),

@@ -14,6 +14,8 @@ export interface EventType {
    * failure. Only these states belong to the job's alert, and all others to that of the run.
    */
   readonly failed?: readonly string[];
+  /** The states of a run in progress. They are not part of the job's alert, or each run would page. */
+  readonly running?: readonly string[];
   /** The type whose alerts this type resolves, if it is not its own. */
   readonly resolves?: string;
 }
@@ -25,6 +27,7 @@ const HEALTH: EventType = {
   state: "statusCode",
   recovered: "closed",
 };
+const PIPELINE = { recovered: "SUCCEEDED", running: ["STARTED", "RESUMED"] };
 
 /** By `detail-type`. */
 export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
@@ -32,7 +35,11 @@ export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
     "Access Analyzer Finding": { subject: ["id"], title: "resource", recovered: "RESOLVED" },
     "AWS Health Abuse Event": HEALTH,
     "AWS Health Event": HEALTH,
-    "Backup Job State Change": { subject: ["resourceArn"], recovered: "COMPLETED" },
+    "Backup Job State Change": {
+      subject: ["resourceArn"],
+      recovered: "COMPLETED",
+      running: ["CREATED", "PENDING", "RUNNING"],
+    },
     "Batch Job State Change": { subject: ["jobName"], recovered: "SUCCEEDED", failed: ["FAILED"] },
     "CodeBuild Build State Change": {
       subject: ["project-name"],
@@ -48,15 +55,15 @@ export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
     },
     "CodePipeline Action Execution State Change": {
       subject: ["pipeline", "stage", "action"],
-      recovered: "SUCCEEDED",
+      ...PIPELINE,
     },
     "CodePipeline Pipeline Execution State Change": {
       subject: ["pipeline"],
-      recovered: "SUCCEEDED",
+      ...PIPELINE,
     },
     "CodePipeline Stage Execution State Change": {
       subject: ["pipeline", "stage"],
-      recovered: "SUCCEEDED",
+      ...PIPELINE,
     },
     "Config Rules Compliance Change": {
       subject: ["configRuleName", "resourceId"],
@@ -65,7 +72,11 @@ export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
     },
     "EMR Cluster State Change": { subject: ["clusterId"] },
     "EMR Step Status Change": { subject: ["clusterId", "stepId"], recovered: "COMPLETED" },
-    "Glue Crawler State Change": { subject: ["crawlerName"], recovered: "Succeeded" },
+    "Glue Crawler State Change": {
+      subject: ["crawlerName"],
+      recovered: "Succeeded",
+      running: ["Started"],
+    },
     "Glue Job Run Status": { subject: ["jobName"] },
     "Glue Job State Change": { subject: ["jobName"], recovered: "SUCCEEDED" },
     "GuardDuty Finding": { subject: ["id"], title: "title" },

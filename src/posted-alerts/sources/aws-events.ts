@@ -3,6 +3,7 @@
  * the report of a plain SNS message and only adds labels, because routes match the existing ones.
  */
 
+import type { EventState } from "#alert/events/event.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { EVENT_TYPES, type EventType } from "./aws-event-types.ts";
 import { fromAlarmEvent } from "./cloudwatch.ts";
@@ -55,7 +56,10 @@ export function fromAwsEvent(
   const state = firstText(detail, type.state ? [type.state] : STATES);
   const summary = titleOf(event, subject || textAt(body, "resources.0"), state, plain);
   const titled = { ...plain, annotations: { ...plain.annotations, summary } };
-  if (subject === "") return [titled];
+  const { running = [] } = type;
+  // The state of the first finding says nothing about the others.
+  const hasSeveral = valueAt(detail, "findings.1") !== undefined;
+  if (subject === "" || running.includes(state) || hasSeveral) return [titled];
 
   // With a part missing, the recovery could be that of another subject.
   const isRecovery = state === type.recovered && !parts.includes("");
@@ -72,12 +76,15 @@ export function fromAwsEvent(
   const firedAs = type.resolves ?? name;
   const formerKey = type.resolves ? `${message.topicArn}/${resource}/${firedAs}` : plain.key;
   const texts = isRecord(body) ? parts.map((part) => JSON.stringify(part)) : parts;
+  const isRunning = running.map((one) => mentioning([JSON.stringify(one)]));
+  const matches = (alert: EventState): boolean =>
+    mentioning(texts)(alert) && !isRunning.some((test) => test(alert));
   return [
     {
       ...report,
       key: `${message.topicArn}/${firedAs}: ${located}`,
       labels: { ...plain.labels, subject: located },
-      former: { source: plain.source, key: formerKey, matches: mentioning(texts) },
+      former: { source: plain.source, key: formerKey, matches },
     },
   ];
 }

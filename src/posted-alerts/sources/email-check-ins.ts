@@ -1,5 +1,6 @@
 /** Reads an email as the check-in of the declared jobs that name its address. */
 
+import { hash } from "node:crypto";
 import { compileRegex } from "#tick/lambda/regex.ts";
 import type { Declaration, RunResult } from "../check-ins.ts";
 import { outputEnd } from "../job-output.ts";
@@ -16,8 +17,24 @@ export function isReportOf(declaration: Declaration, token: string, { subject }:
 }
 
 /** The pattern describes success, so that a report in an unexpected form is a failure. */
-export function resultOf(declaration: Declaration, { subject, text }: Fields): RunResult {
+export function resultOf(declaration: Declaration, email: ReceivedEmail): RunResult {
+  const {
+    atMs,
+    fields: { subject, text },
+    messageId,
+  } = email;
+  const sent = {
+    ...(atMs !== undefined && { emailMs: atMs }),
+    ...(messageId !== undefined && {
+      emailId: hash("sha256", messageId, "base64url").slice(0, 16),
+    }),
+  };
   const { "email-success": pattern = "" } = declaration;
-  if (compileRegex(pattern).test(`${subject}\n${text}`)) return { exitCode: 0 };
-  return { exitCode: 1, subject: cut(subject, PAGER_LABEL_LENGTH_MAX), output: outputEnd(text) };
+  if (compileRegex(pattern).test(`${subject}\n${text}`)) return { ...sent, exitCode: 0 };
+  return {
+    ...sent,
+    exitCode: 1,
+    subject: cut(subject, PAGER_LABEL_LENGTH_MAX),
+    output: outputEnd(text),
+  };
 }

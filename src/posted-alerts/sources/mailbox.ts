@@ -96,15 +96,15 @@ async function receive(
 
 /** Returns false if the email is no job's report. Like a source, a team's job needs its own address. */
 async function checkIn(
-  { fields }: ReceivedEmail,
+  email: ReceivedEmail,
   { name, team }: Integration,
   { checkIns, teamOf }: MailboxDeps,
 ): Promise<boolean> {
   const jobs = checkIns
     .declarations()
     .filter((one) => (teamOf({ kind: "check-in", key: keyOf(one) }) ?? team) === team)
-    .filter((one) => isReportOf(one, name, fields));
-  for (const job of jobs) await checkIns.recordDeclared(job, resultOf(job, fields));
+    .filter((one) => isReportOf(one, name, email.fields));
+  for (const job of jobs) await checkIns.recordDeclared(job, resultOf(job, email));
   return jobs.length > 0;
 }
 
