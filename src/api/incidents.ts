@@ -3,7 +3,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
 import { Mark } from "./history.ts";
-import { integer, string, time } from "./scalars.ts";
+import { boolean, integer, string, time } from "./scalars.ts";
 import { Level, list, map, maybe, named, nullable, object, optional } from "./schema.ts";
 import { AlertLinks, LevelChange } from "./topics.ts";
 
@@ -66,6 +66,7 @@ export const OpenIncident = named("OpenIncident", {
   title: string(),
   level: Level,
   status: string("The status as text, such as `acknowledged by Anna`."),
+  note: optional(string("The incident's last note, with its author.")),
 });
 export type OpenIncident = Static<typeof OpenIncident>;
 
@@ -115,8 +116,14 @@ export const endpoints = {
     access: "read",
     summary:
       "Lists the firing incidents that you would take over by covering a rota's current shift.",
-    query: query({ rota: string("The rota's ID.") }),
+    query: query({
+      rota: string("The rota's ID."),
+      zone: string("The time zone of the times in `status`. Default: the rota's."),
+      handoff: boolean(
+        "Lists only the critical alerts, as a shift reminder does, and adds the last note of the first 10 incidents.",
+      ),
+    }),
     response: object({ incidents: list(OpenIncident) }),
-    errors: [404],
+    errors: [400, 404],
   },
 } satisfies Endpoints;

@@ -65,6 +65,7 @@ export const AlertNotifications = named("AlertNotifications", {
       name: string(),
       since: time(),
       until: optional(time()),
+      snoozed: optional(boolean("True if the assignee chose `until`, rather than a timeout.")),
       "reassigned-to": optional(
         string("The name of the person or receiver to whom the alert was reassigned."),
       ),

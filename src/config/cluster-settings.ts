@@ -65,6 +65,7 @@ export interface ClusterSettings {
   readonly routeTopics: readonly string[];
   readonly reopensGroups?: boolean;
   readonly expiresStaleAcks?: boolean;
+  readonly listsOpenIncidents?: boolean;
   readonly delayPerMemberMs: number;
   readonly fullSyncIntervalMs: number;
   readonly deduplicateInline: boolean;
@@ -93,6 +94,7 @@ export function clusterSettings(config: DaemonConfig): ClusterSettings {
     ...redundancies(config),
     routeTopics: alert["route-topics"],
     expiresStaleAcks: alert["expire-stale-acks"],
+    listsOpenIncidents: alert["list-open-incidents"],
     reopensGroups: alert["reopen-groups"],
     delayPerMemberMs: milliseconds(alert["delay-per-member"]) || DELAY_PER_MEMBER_MS,
     fullSyncIntervalMs: milliseconds(alert["full-sync-interval"]) || FULL_SYNC_INTERVAL_MS,

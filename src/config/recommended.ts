@@ -106,6 +106,8 @@ const SINCE_1_8: Sections = {
 const SINCE_1_9: Sections = {
   alert: `  # A device that keeps sending email to a revoked or expired address raises a health alert.
   report-rejected-emails = true
+  # Shift reminders and handoff announcements list the rota's firing critical incidents.
+  list-open-incidents = true
 `,
 };
 

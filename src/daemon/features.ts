@@ -11,6 +11,7 @@ import type { Closers } from "#lib/closers.ts";
 import type { Suspension } from "#ownership/suspension.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { levelOfSeverity } from "#rules/prometheus/severity.ts";
+import type { SilenceService } from "#silences/silence-service.ts";
 import type { Member } from "./member.ts";
 import { openAcks } from "./start/acks.ts";
 import type { AlertPorts } from "./start/alerting.ts";
@@ -53,15 +54,20 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   followSuspension(ports, alerting.alerts);
   const delivery = openDelivery(member, alerting, ports);
   const history = openHistory(member, alerting, delivery);
+  const placement = openPlacement(member, delivery, ports.suspension);
+  const auth = openAuthTables(member);
+  const acks = openAcks(member, alerting, delivery, history);
   const replicated = {
     member,
     alerting,
     delivery,
-    placement: openPlacement(member, delivery, ports.suspension),
-    auth: openAuthTables(member),
-    acks: openAcks(member, alerting, delivery, history),
+    placement,
+    auth,
+    acks,
     oncall: openOncall(member, alerting, delivery, {
       routes: (): RouteService => replicated.routes,
+      silences: (): SilenceService => replicated.silencing.silences,
+      acks,
       levelOf,
     }),
     routes: openRoutes(member, alerting, delivery, base.run.alertmanager !== undefined),

@@ -154,13 +154,14 @@ function recipientOf(topic: string, status: HandlerStatus, words: Words): Recipi
 }
 
 function assigneeOf(
-  { asked, at, until, who }: Acknowledgement,
+  { asked, at, isSnooze, until, who }: Acknowledgement,
   words: Words,
 ): NonNullable<AlertNotifications["assignee"]> {
   return {
     name: who === ANONYMOUS_USER ? "someone" : (words.people.get(who) ?? who),
     since: words.time(at.ms),
     ...(until && { until: words.time(until.ms) }),
+    ...(isSnooze && { snoozed: true }),
     ...(asked && { "reassigned-to": words.named(asked.handler).name }),
   };
 }

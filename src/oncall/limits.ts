@@ -69,3 +69,9 @@ export const PERSONAL_CALENDARS_MAX = 20_000;
 /** How long a manual page of a person waits for its alert to appear, and how often it checks. */
 export const PAGE_ACCEPT_WAIT_MS = 10_000;
 export const PAGE_ACCEPT_POLL_MS = 100;
+
+/** The incidents that a shift reminder or a handoff announcement lists. Further ones are counted. */
+export const HANDOFF_INCIDENTS_MAX = 10;
+
+/** Characters in the link of a manual page. */
+export const PAGE_LINK_LENGTH_MAX = 2_000;

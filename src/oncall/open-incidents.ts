@@ -1,20 +1,59 @@
 /** Lists what a person inherits with a shift: the firing incidents that page its rota. */
 
-import { startOf } from "#alert/events/event.ts";
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import { type EventState, startOf } from "#alert/events/event.ts";
+import type { AlertStatus } from "#alert/handlers/handler-status.ts";
 import { splitIntoIncidents } from "#alert/history/incident-groups.ts";
-import { INFO, levelName } from "#alert/level.ts";
+import { INFO, type Level, levelName } from "#alert/level.ts";
 import { alertView } from "#alert/message/alert-view.ts";
 import { headlineOf } from "#alert/message/headline.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { OpenIncident } from "#api/incidents.ts";
+import type { Time } from "#lib/time.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { OncallDeps } from "./feature.ts";
 import { listed, nameOf } from "./report/format.ts";
 
+interface ActiveSilence {
+  readonly author: string;
+  readonly ends: Time;
+}
+
+export interface OpenIncidentDeps
+  extends Pick<OncallDeps, "acks" | "oncall" | "routes" | "topicReads"> {
+  readonly delivery: OncallDeps["delivery"] & {
+    statuses(topic: string, ids: readonly string[]): Promise<ReadonlyMap<string, AlertStatus>>;
+  };
+  readonly silences: {
+    matching(alert: Pick<EventState, "id" | "level"> & Labelled): readonly string[];
+    get(id: string): ActiveSilence | undefined;
+  };
+}
+
+interface Labelled {
+  readonly topic: string;
+  readonly tags: Readonly<Record<string, string>>;
+}
+
+interface Handling {
+  readonly ack: Acknowledgement | undefined;
+  /** Of several silences, the one that ends last. */
+  readonly silence: ActiveSilence | undefined;
+}
+
+interface Options {
+  readonly minLevel?: Level;
+  /** The time zone of the times in `status`. The default is the rota's. */
+  readonly zone?: string | undefined;
+}
+
+/** The most severe incidents come first. */
 export async function openIncidents(
   rota: string,
-  services: OncallDeps,
+  services: OpenIncidentDeps,
+  { minLevel = INFO, zone }: Options = {},
 ): Promise<readonly OpenIncident[]> {
-  const { acks, delivery, oncall, topicReads } = services;
+  const { oncall } = services;
   // A rota also answers for those that use it outside their hours.
   const rotas = oncall.rotas().flatMap(({ id, rest }) => (id === rota || rest === rota ? id : []));
   const byTopic = Map.groupBy(
@@ -22,41 +61,24 @@ export async function openIncidents(
     ({ topic }) => topic,
   );
   const found = await Promise.all(
-    [...byTopic].map(async ([topic, uses]) => {
-      const states = (await topicReads.events(topic, INFO)) ?? [];
-      const timelines = states.length === 0 ? undefined : await topicReads.timelines(topic);
-      return states.flatMap((state) => {
-        const {
-          handlers = [],
-          next = [],
-          spared = [],
-        } = timelines?.get(state.id) ?? delivery.timeline(topic, state.id) ?? {};
-        const steps = [
-          ...handlers.filter(({ outcome }) => outcome !== "unwanted"),
-          ...next,
-          ...spared,
-        ];
-        const pages = steps.some(({ handler }) =>
-          uses.some((use) => handler.startsWith(`${use.handler}:`)),
-        );
-        if (!pages) return [];
-        const times = {
-          beganMs: startOf(state).ms,
-          handledMs: acks.of({ topic, id: state.id }, state)?.at.ms,
-        };
-        return { ...state, ...times, topic, group: incidentGroupOf(topic, state, services) };
-      });
+    [...byTopic].map(([topic, uses]) => {
+      const isOfRota = ({ handler }: { readonly handler: string }): boolean =>
+        uses.some((use) => handler === use.handler || handler.startsWith(`${use.handler}:`));
+      return pagingAlerts(topic, minLevel, isOfRota, services);
     }),
   );
   const people = new Map(oncall.people().map((one) => [one.id, one]));
+  const shownZone = zone ?? oncall.rotas().find(({ id }) => id === rota)?.zone ?? "UTC";
+  const words = {
+    name: (who: string) => nameOf(who, people),
+    time: ({ ms }: Time) => `${formatLocalTime(shownZone, Math.floor(ms))} (${shownZone})`,
+  };
   const sorted = found.flat().sort((a, b) => b.level - a.level);
   const incidentOf = new Map(
     splitIntoIncidents(sorted).flatMap((all, i) => all.map((one) => [one, i] as const)),
   );
-  return [...Map.groupBy(sorted, (one) => incidentOf.get(one)).values()].flatMap((alerts) => {
-    const assignees = alerts.flatMap((alert) => acks.of(alert, alert)?.who ?? []);
-    const names = listed([...new Set(assignees)].map((who) => nameOf(who, people)));
-    return alerts.slice(0, 1).map(({ group, id, level, topic }) => ({
+  return [...Map.groupBy(sorted, (one) => incidentOf.get(one)).values()].flatMap((alerts) =>
+    alerts.slice(0, 1).map(({ group, id, level, topic }) => ({
       topic,
       id,
       title: headlineOf(
@@ -64,7 +86,85 @@ export async function openIncidents(
         group.labels,
       ),
       level: levelName(level),
-      status: assignees.length < alerts.length ? "unacknowledged" : `acknowledged by ${names}`,
-    }));
+      status: statusOf(alerts, words),
+    })),
+  );
+}
+
+async function pagingAlerts(
+  topic: string,
+  minLevel: Level,
+  isOfRota: (step: { readonly handler: string }) => boolean,
+  services: OpenIncidentDeps,
+) {
+  const { acks, delivery, silences, topicReads } = services;
+  const states = (await topicReads.events(topic, minLevel)) ?? [];
+  if (states.length === 0) return [];
+  const alerts = states.map((state) => {
+    const ack = acks.of({ topic, id: state.id }, state);
+    const [silence] = silences
+      .matching({ tags: {}, ...state, topic })
+      .flatMap((id) => silences.get(id) ?? [])
+      .sort((a, b) => b.ends.ms - a.ends.ms);
+    const group = incidentGroupOf(topic, state, services);
+    const times = { beganMs: startOf(state).ms, handledMs: ack?.at.ms };
+    return { ...state, ...times, topic, group, ack, silence };
   });
+  const timelines = await topicReads.timelines(topic);
+  // The timeline of a silenced alert names no handler. Statuses do, but cost more.
+  const silenced = alerts.flatMap(({ id, silence }) => (silence ? id : []));
+  const statuses =
+    silenced.length === 0
+      ? []
+      : [await delivery.statuses(topic, silenced), ...(await topicReads.statuses(topic, silenced))];
+  return alerts.filter(({ id }) => {
+    const timeline = timelines?.get(id) ?? delivery.timeline(topic, id);
+    const { handlers = [], next = [], spared = [] } = timeline ?? {};
+    const muted = statuses.flatMap((ofMember) => ofMember.get(id)?.handlers ?? []);
+    return [
+      ...handlers.filter(({ outcome }) => outcome !== "unwanted"),
+      ...muted.filter(({ state }) => state !== "not-matched"),
+      ...next,
+      ...spared,
+    ].some(isOfRota);
+  });
+}
+
+interface Words {
+  name(who: string): string;
+  time(at: Time): string;
+}
+
+/** Such as `acknowledged by Anna`, or `2 unacknowledged; 3 silenced by Ben until …`. */
+function statusOf(alerts: readonly Handling[], { name, time }: Words): string {
+  const part = (verb: string, some: readonly { who: string; until?: Time | undefined }[]) => {
+    if (some.length === 0) return [];
+    const count = some.length < alerts.length ? `${some.length} ` : "";
+    const names = listed([...new Set(some.flatMap(({ who }) => (who ? name(who) : [])))]);
+    const [end] = some.flatMap(({ until }) => until ?? []).sort((a, b) => a.ms - b.ms);
+    return `${count}${verb}${names && ` by ${names}`}${end ? ` until ${time(end)}` : ""}`;
+  };
+  const acks = alerts.flatMap(({ ack }) => ack ?? []);
+  const open = alerts.filter(({ ack, silence }) => !ack && !silence);
+  const silences = alerts.flatMap(({ silence }) => silence ?? []);
+  return [
+    part(
+      "unacknowledged",
+      open.map(() => ({ who: "" })),
+    ),
+    part(
+      "acknowledged",
+      acks.filter(({ isSnooze }) => !isSnooze),
+    ),
+    part(
+      "snoozed",
+      acks.filter(({ isSnooze }) => isSnooze),
+    ),
+    part(
+      "silenced",
+      silences.map(({ author, ends }) => ({ who: author, until: ends })),
+    ),
+  ]
+    .flat()
+    .join("; ");
 }

@@ -8,7 +8,7 @@
 import { Type } from "@sinclair/typebox";
 import { otherSeverityIds } from "#domain/pager-alert-ids.ts";
 import { type Cancel, type Clock, every, everyFrom } from "#lib/clock.ts";
-import { Flag, Integer, listOf, nanoTime, Text } from "#lib/decoder.ts";
+import { Flag, Integer, listOf, Marker, nanoTime, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { Log } from "#lib/log.ts";
@@ -383,6 +383,7 @@ export class AckService implements AckDefinitions {
       level,
       ...(timeoutMs === undefined ? {} : { until: { ms: at.ms + timeoutMs, ns: 0 } }),
       ...draft,
+      ...(draft.until && { isSnooze: true }),
       ...(firstBy === undefined ? {} : { firstBy }),
       at,
       ...(calls.length === 0 ? {} : { calls }),
@@ -520,6 +521,7 @@ export const acknowledgements = sharedRecord<Acknowledgement>({
     at: nanoTime(20),
     comment: Text,
     until: Type.Optional(nanoTime(20)),
+    isSnooze: Marker,
     via: Type.Optional(Text),
     browser: Type.Optional(Text),
     calls: Type.Optional(listOf(Text)),

@@ -62,6 +62,9 @@ export const alert = defineSection({
     "expire-stale-acks": flag(false, {
       doc: "Expire an acknowledgement if the alert is reassigned and the new assignee does not respond. An acknowledgement also expires if the alert fires again after the assignee's shift has ended. For a cron job, the acknowledgement expires if the job fails again more than 12 hours after the alert was acknowledged.",
     }),
+    "list-open-incidents": flag(false, {
+      doc: "List the firing critical incidents of a rota in its shift reminders and handoff announcements, each with its assignee, snooze or silence.",
+    }),
     "task-topics": flag(false, {
       doc: "If a script has no topic and no handlers, publish its alerts to the topic `task.ID`, so that alertmanager.yml can route them.",
     }),

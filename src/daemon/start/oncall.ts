@@ -1,6 +1,7 @@
 /** Opens people, rotas and shift reminders. */
 
-import type { Level } from "#alert/level.ts";
+import type { AckService } from "#alert/acks/ack-service.ts";
+import { CRITICAL, type Level } from "#alert/level.ts";
 import { routeLevels } from "#alertmanager/route-levels.ts";
 import type { RouteService } from "#delivery/handlers/routing/route-service.ts";
 import { levelOfHandler } from "#delivery/reports/paged-levels.ts";
@@ -12,15 +13,19 @@ import { listedMethods } from "#oncall/listed-methods.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
+import { openIncidents } from "#oncall/open-incidents.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
+import type { SilenceService } from "#silences/silence-service.ts";
 import type { Member } from "../member.ts";
 import { isKnownToAll, unsupported } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Delivery } from "./delivery.ts";
 
 interface Routing {
-  /** The routes are opened after the rotas. */
+  /** The routes and the silences are opened after the rotas. */
   routes(): RouteService;
+  silences(): SilenceService;
+  readonly acks: AckService;
   levelOf(severity: string): Level;
 }
 
@@ -28,7 +33,7 @@ export function openOncall(
   member: Member,
   { alerts }: Alerting,
   { handlers, topicReads }: Delivery,
-  { levelOf, routes }: Routing,
+  { acks, levelOf, routes, silences }: Routing,
 ): OncallService {
   const { registry, shared } = member;
   const oncall = new OncallService({
@@ -72,7 +77,21 @@ export function openOncall(
     },
     send: (...args) => alerts.people.send(...args),
   };
-  registry.add(new ShiftNotificationService({ ...member, oncall, sender }));
+  const criticalIncidents = (rota: string, zone: string) =>
+    openIncidents(
+      rota,
+      {
+        acks,
+        delivery: alerts.reports,
+        oncall,
+        routes: routes(),
+        silences: silences(),
+        topicReads,
+      },
+      { minLevel: CRITICAL, zone },
+    );
+  const listing = member.settings.listsOpenIncidents && { criticalIncidents };
+  registry.add(new ShiftNotificationService({ ...member, oncall, sender, ...listing }));
   registry.findings.push(() => rotaFindings(oncall, topicReads));
   return oncall;
 }

@@ -13,7 +13,7 @@ import { moveAlerts } from "#oncall/takeover.ts";
 import type { Services } from "../services.ts";
 import { button, footer, htmlDocument, levelIcon, reply, text } from "./html.ts";
 
-type Uses = Services<"alerts" | "oncall" | "routes">;
+type Uses = Services<"alerts" | "oncall" | "routes" | "silences">;
 
 /**
  * Returns `undefined` if the link is for something else, or has expired. `action` is the button that

@@ -1,9 +1,12 @@
 /** `/alerts/incident` and `/oncall/incidents`: incidents and their notes. An extension. */
 
 import { alertDigest } from "#alert/history/firings.ts";
+import { CRITICAL, INFO } from "#alert/level.ts";
 import { authorOf } from "#auth/author.ts";
 import { presentTimeline } from "#incidents/present.ts";
 import { readFiring, readRecentFirings } from "#incidents/read-incident.ts";
+import { isZone } from "#lib/zones/wall-time.ts";
+import { HANDOFF_INCIDENTS_MAX } from "#oncall/limits.ts";
 import { openIncidents } from "#oncall/open-incidents.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
@@ -12,7 +15,8 @@ import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { markJson } from "./marks.ts";
 
-const route = routesUsing<Services<"alerts" | "history" | "incidents" | "oncall" | "routes">>();
+const route =
+  routesUsing<Services<"alerts" | "history" | "incidents" | "oncall" | "routes" | "silences">>();
 
 export const incidents = [
   route("GET /alerts/incident", async ({ query }, services) =>
@@ -37,9 +41,17 @@ export const incidents = [
     },
     bodyOf("note"),
   ),
-  route("GET /oncall/incidents", async ({ query: { rota = "" } }, services) => {
+  route("GET /oncall/incidents", async ({ query: { handoff, rota = "", zone } }, services) => {
     if (!services.oncall.directory.has(rota))
       throw unknown(`there is no rota ${rota}`, "unknown-rota");
-    return { incidents: await openIncidents(rota, services) };
+    if (zone !== undefined && !isZone(zone))
+      throw badRequest(`unknown time zone ${JSON.stringify(zone)}`);
+    const open = await openIncidents(rota, services, { minLevel: handoff ? CRITICAL : INFO, zone });
+    const noted = open.slice(0, handoff ? HANDOFF_INCIDENTS_MAX : 0).map(async (incident) => {
+      // The history may be turned off, or may not have the alert yet.
+      const read = await services.incidents.read(incident, services).catch(() => undefined);
+      return { ...incident, note: read?.timeline.findLast(({ kind }) => kind === "note")?.text };
+    });
+    return { incidents: [...(await Promise.all(noted)), ...open.slice(noted.length)] };
   }),
 ];

@@ -51,7 +51,7 @@ export function shiftNotificationEvent(
     name: PEOPLE_TOPIC,
     taskName: "kapacitor",
     category: "",
-    details: `<p>${escapeHtml(about.message)}</p>`,
+    details: `<p>${escapeHtml(about.message).replaceAll("\n", "<br>")}</p>`,
     duration: 0,
     group: "nil",
     fields: {},

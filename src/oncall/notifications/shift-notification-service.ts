@@ -7,6 +7,7 @@
 
 import type { RaisedEvent } from "#alert/events/event.ts";
 import { INFO, WARNING } from "#alert/level.ts";
+import type { OpenIncident } from "#api/incidents.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -14,6 +15,7 @@ import { formatTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { DirectoryService } from "../directory-service.ts";
 import {
+  HANDOFF_INCIDENTS_MAX,
   SHIFT_REMINDERS_PLAN_MS,
   SHIFT_REMINDERS_TICK_MS,
   SWAP_NOTIFICATION_MS,
@@ -52,6 +54,8 @@ export interface ShiftNotificationDeps {
     people(): readonly PersonDefinition[];
     rotas(): readonly Rota[];
   };
+  /** Present with `[alert] list-open-incidents`. */
+  readonly criticalIncidents?: (rota: string, zone: string) => Promise<readonly OpenIncident[]>;
 }
 
 export class ShiftNotificationService {
@@ -80,7 +84,7 @@ export class ShiftNotificationService {
   }
 
   async tick(): Promise<void> {
-    const { clock, log, sender } = this.#deps;
+    const { clock, criticalIncidents, log, sender } = this.#deps;
     if (!sender.isOwner || this.#isPlanning) return;
     if (clock.monoMs() - this.#plannedMs >= SHIFT_REMINDERS_PLAN_MS) {
       this.#isPlanning = true;
@@ -96,13 +100,29 @@ export class ShiftNotificationService {
     for (const notification of this.#planned) {
       const isDue = notification.from <= nowMs && nowMs < notification.until;
       if (!isDue || this.#submitted.has(notification.id)) continue;
-      if (
-        sender.send(
-          contactMethodId(notification.who, notification.method ?? 0),
-          eventOf(notification),
-        )
-      )
-        this.#submitted.set(notification.id, notification.until);
+      const { handoffZone: zone, id, method = 0, rota, until, who } = notification;
+      // Also keeps the next tick from submitting it while the incidents are being read.
+      this.#submitted.set(id, until);
+      const open =
+        zone && criticalIncidents ? await this.#listText(criticalIncidents(rota, zone)) : "";
+      const event = eventOf({ ...notification, message: notification.message + open });
+      if (!sender.send(contactMethodId(who, method), event)) this.#submitted.delete(id);
+    }
+  }
+
+  /** Leaves out the notes, because the readers of a channel may not be allowed to see them. */
+  async #listText(reading: Promise<readonly OpenIncident[]>): Promise<string> {
+    try {
+      const all = await reading;
+      if (all.length === 0) return "";
+      const lines = all
+        .slice(0, HANDOFF_INCIDENTS_MAX)
+        .map((one) => `- ${one.title}: ${one.status}`);
+      if (all.length > lines.length) lines.push(`and ${all.length - lines.length} more`);
+      return `\nOpen critical incidents:\n${lines.join("\n")}`;
+    } catch (error) {
+      this.#deps.log.error("failed to list the open incidents", { err: errorMessage(error) });
+      return "\nThe open incidents could not be read.";
     }
   }
 

@@ -29,6 +29,8 @@ export interface ShiftNotification extends Span {
   readonly message: string;
   /** True for a request that waits for an answer, and so should make a sound. */
   readonly isUrgent?: boolean;
+  /** Set if the message is about the start of a shift: the time zone of its times. */
+  readonly handoffZone?: string;
 }
 
 export interface SwapRecords extends ScheduleRecords {
@@ -56,7 +58,7 @@ export function shiftReminders(
   return stintsFrom(records, rota, span).flatMap((stint) => {
     const { who, from: begin } = stint;
     const message = shiftText(rota, stint, lookup);
-    const about = { rota, who, message };
+    const about = { rota, who, message, handoffZone: lookup.zoneOf(who) };
     const idOf = (what: string): string => `${what}:${rota}:${who}:${begin / 1000}`;
     const [dayBefore, hourBefore] = [begin - DAY_MS, begin - HOUR_MS];
     const hour = { ...about, id: idOf("hour"), at: hourBefore, from: hourBefore, until: begin };
@@ -117,6 +119,7 @@ export function handoffAnnouncements(
       message,
       from: at,
       until,
+      handoffZone: zone,
     };
   });
 }
