@@ -81,77 +81,115 @@ export function wasSent({ recovered, sent }: RecipientStatus): boolean {
   return sent !== undefined || recovered !== undefined;
 }
 
-/** One line for an alert or an incident, such as "Anna paged 40 s ago, Ben in 4 min". */
-export function summaryLine(answers: Answers, words: TimeWords): Statement {
-  const open = answers.filter(({ assignee }) => assignee === undefined);
-  const parts = [...deliveryParts(open, words), ...assigneeParts(answers, words)];
-  const [first = statement("muted", "unknown")] = parts;
-  return { ...first, text: parts.map(({ text }) => text).join(", ") || first.text };
+export interface RowStatus extends Statement {
+  /** Such as "Next: Ben in 4 min". Empty if nobody is next. */
+  readonly next: string;
 }
 
-function deliveryParts(answers: Answers, words: TimeWords): readonly Statement[] {
-  const all = recipientsOf(answers);
-  const parts = (["failed", "retrying"] as const).flatMap((state) => {
-    const some = all.filter((one) => one.state === state);
-    // Another contact method of the same person may have worked.
-    const names = some.map(({ method, name, person }) =>
-      person && method ? `${method} to ${name}` : name,
-    );
-    const text = `${shortList(distinct(names))} ${state === "failed" ? "failed" : "failed, retrying"}`;
-    return some.length === 0 ? [] : statement("failure", text, some[0]?.cause);
+/** The one status of an alert or an incident, such as "Unacknowledged", and who is next. */
+export function rowStatus(answers: Answers, words: TimeWords): RowStatus {
+  const firing = answers.filter(({ resolved }) => !resolved);
+  const open = firing.filter(({ assignee }) => assignee === undefined);
+  // Of an acknowledged alert, only the page of a reassignment still matters.
+  const asked = firing.flatMap((one) => {
+    const name = one.assignee?.["reassigned-to"];
+    return name ? { ...one, recipients: one.recipients.filter((to) => to.name === name) } : [];
   });
+  const about = firing.length === 0 ? answers : [...open, ...asked];
+  const notified = notifiedStatus(firing.length === 0 ? answers : open, words);
+  const obstacle = notified ? undefined : obstacleStatus(firing.length === 0 ? answers : open);
+  const response = responseStatus(firing, words);
+  const problem = failureStatus(about) ?? obstacle;
+  const isPartial = open.length > 0 && open.length < firing.length;
+  const status = problem ?? response ?? notified ?? statement("muted", "Unknown");
+  const text = problem && isPartial ? `${problem.text}; ${response?.text}` : status.text;
+  return {
+    ...status,
+    text,
+    detail: status.detail || (response && notified?.text) || "",
+    next: nextText(open, words),
+  };
+}
+
+function failureStatus(answers: Answers): Statement | undefined {
+  const all = recipientsOf(answers);
+  const failed = all.filter(hasFailed);
+  // Another contact method of the same person may have worked.
+  const names = failed.map(({ method, name, person }) =>
+    person && method ? `${method} to ${name}` : name,
+  );
+  const retry = failed.every(({ state }) => state === "retrying") ? ", retrying" : "";
+  if (failed.length > 0)
+    return statement("failure", `${shortList(distinct(names))} failed${retry}`, failed[0]?.cause);
+  // A message in a channel does not make up for a page that reached nobody.
+  const unreached = answers.filter(({ recipients, resolved, state }) =>
+    recipients.some((one) => one.state === "nobody-on-call")
+      ? !recipients.some((one) => one.person !== undefined && wasSent(one))
+      : !resolved && OBSTACLES[state]?.[0] === "failure",
+  );
+  const isUnstaffed = recipientsOf(unreached).some(({ state }) => state === "nobody-on-call");
+  return obstacleStatus(
+    isUnstaffed ? unreached.map((one) => ({ ...one, state: "nobody-on-call" })) : unreached,
+  );
+}
+
+/** Returns `undefined` if some alert is on its way. */
+function obstacleStatus(answers: Answers): Statement | undefined {
+  const obstacles = answers.map(({ state }) => OBSTACLES[state]);
+  const [tone, text] = (obstacles.every(Boolean) && obstacles[0]) || [];
+  const cause = recipientsOf(answers).find(({ cause }) => cause)?.cause;
+  return (
+    (tone && text && statement(tone, text.charAt(0).toUpperCase() + text.slice(1), cause)) ||
+    undefined
+  );
+}
+
+function notifiedStatus(answers: Answers, words: TimeWords): Statement | undefined {
   const isFiring = answers.some(({ resolved }) => !resolved);
-  const sent = all.filter((one) => (isFiring ? one.state === "sent" : wasSent(one)));
+  const sent = recipientsOf(answers).filter((one) =>
+    isFiring ? one.state === "sent" : wasSent(one),
+  );
   const paged = sent.filter(({ person }) => isFiring && person !== undefined);
   const shown = paged.length > 0 ? paged : sent;
-  if (shown.length > 0) {
-    const last = shown.reduce((time, { sent = "" }) => (sent > time ? sent : time), "");
-    const verb = paged.length > 0 ? "paged" : "notified";
-    const when = isFiring && last !== "" ? ` ${words.past(last)}` : "";
-    parts.push(statement("success", `${shortList(namesOf(shown))} ${verb}${when}`));
-  }
-  if (parts.length === 0) {
-    const [tone, text] = answers.map(({ state }) => OBSTACLES[state]).find(Boolean) ?? [];
-    if (tone && text) parts.push(statement(tone, text, all.find(({ cause }) => cause)?.cause));
-  }
-  return isFiring ? [...parts, ...nextPart(answers, sent, words)] : parts;
-}
-
-/** An alert that nobody has got matters more than somebody new, and that more than a reminder. */
-function nextPart(
-  answers: Answers,
-  sent: readonly RecipientStatus[],
-  words: TimeWords,
-): readonly Statement[] {
-  const unsent = answers.filter(
-    ({ recipients, state }) =>
-      state === "grouping" && !recipients.some((one) => one.state === "sent"),
+  if (shown.length === 0) return undefined;
+  const last = shown.reduce((time, { sent = "" }) => (sent > time ? sent : time), "");
+  const when = isFiring && last !== "" ? ` ${words.past(last)}` : "";
+  return statement(
+    "success",
+    `${shortList(namesOf(shown))} ${paged.length > 0 ? "paged" : "notified"}${when}`,
   );
-  const [waiting] = upcoming(unsent);
-  if (waiting !== undefined) {
-    const subject = sent.length === 0 ? "waiting for its group" : `${unsent.length} not sent yet`;
-    return [statement("waiting", `${subject}, ${waiting.name} ${words.future(waiting.next)}`)];
-  }
-  const reached = new Set(namesOf(sent));
-  const planned = upcoming(answers);
-  const other = planned.find(({ name }) => !reached.has(name));
-  const next = other ?? planned.find(({ person }) => person !== undefined);
-  return next ? [statement("waiting", `${other?.name ?? "again"} ${words.future(next.next)}`)] : [];
 }
 
-function assigneeParts(answers: Answers, words: TimeWords): readonly Statement[] {
-  const assignees = answers.flatMap(({ assignee }) => assignee ?? []);
-  const [first] = assignees;
-  if (first === undefined) return [];
-  const who = shortList(namesOf(assignees));
-  if (assignees.length < answers.length)
-    return [statement("acked", `${who} acknowledged ${assignees.length} of ${answers.length}`)];
+function responseStatus(firing: Answers, words: TimeWords): Statement | undefined {
+  if (firing.length === 0) return undefined;
+  const assignees = firing.flatMap(({ assignee }) => assignee ?? []);
+  if (assignees.length === 0) return statement("waiting", "Unacknowledged");
+  const [who, open] = [shortList(namesOf(assignees)), firing.length - assignees.length];
+  if (open > 0)
+    return statement(
+      "waiting",
+      `${open} unacknowledged, ${assignees.length} acknowledged by ${who}`,
+    );
   const asked = distinct(assignees.flatMap((one) => one["reassigned-to"] ?? []));
-  if (asked.length > 0) return [statement("acked", `${who} reassigned to ${shortList(asked)}`)];
-  const time = first.until
-    ? `until ${words.clock(first.until)}`
-    : `since ${words.clock(first.since)}`;
-  return [statement("acked", `${who} ${time}`)];
+  if (asked.length > 0) return statement("waiting", `Reassigned to ${shortList(asked)} by ${who}`);
+  const [end] = assignees.flatMap(({ until }) => until ?? []).sort();
+  const until = end === undefined ? "" : ` until ${words.clock(end)}`;
+  const text = assignees.every(({ snoozed }) => snoozed)
+    ? `Snoozed${until} by ${who}`
+    : `Acknowledged by ${who}${until}`;
+  return statement("acked", text);
+}
+
+/** Somebody who has not been notified yet matters more than a reminder. */
+function nextText(open: Answers, words: TimeWords): string {
+  const reached = new Set(namesOf(recipientsOf(open).filter(({ state }) => state === "sent")));
+  const planned = upcoming(open);
+  const other = planned.find(({ name }) => !reached.has(name));
+  const next =
+    other ?? planned.find(({ person, state }) => person !== undefined || state === "grouping");
+  return next
+    ? `Next: ${next.name}${other || next.state === "grouping" ? "" : " again"} ${words.future(next.next)}`
+    : "";
 }
 
 const PENDING: Partial<Record<NotificationState, string>> = {

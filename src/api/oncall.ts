@@ -138,6 +138,9 @@ export const PageBody = named("PageBody", {
     ),
   ),
   message: string(),
+  link: optional(
+    string("An HTTP URL of the incident that the page is about. Notifications link to it."),
+  ),
   user: maybe(
     string(
       "The name of the user who makes the request. It is ignored if authentication is enabled.",

@@ -1,4 +1,4 @@
-/** Builds the matchers of silences for a list of alerts. */
+/** Builds the matchers of silences for a list of alerts or values. */
 
 import type { Matcher } from "./matcher.ts";
 
@@ -16,6 +16,22 @@ export function silencesOf(
       { name: "id", ...ids, isEqual: true },
     ]),
   );
+}
+
+/** Returns the matchers that spare the alerts with these IDs. */
+export function exceptIds(ids: readonly string[]): readonly Matcher[] {
+  return joinedIds([...new Set(ids)]).map((some) => ({ name: "id", ...some, isEqual: false }));
+}
+
+/** Returns the matcher that accepts exactly these values. */
+export function oneOf(name: string, values: readonly string[]): Matcher {
+  const isRegex = values.length > 1;
+  return {
+    name,
+    value: (isRegex ? values.map(escapeRegex) : values).join("|"),
+    isRegex,
+    isEqual: true,
+  };
 }
 
 /** Packs IDs into as few regular expressions as possible. A single ID is matched literally. */

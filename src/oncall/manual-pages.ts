@@ -5,6 +5,7 @@
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
 import { type EventState, eventOf } from "#alert/events/event.ts";
+import { HTTP_URL } from "#alert/events/revision.ts";
 import { recipientName } from "#alert/handlers/receiver-name.ts";
 import { CRITICAL } from "#alert/level.ts";
 import { ACK_TEXT_MAX } from "#alert/limits.ts";
@@ -16,13 +17,13 @@ import { invalid, notFound, RequestError } from "#lib/request-error.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 import type { Escalation } from "./directory.ts";
 import type { OncallDeps } from "./feature.ts";
-import { PAGE_ACCEPT_POLL_MS, PAGE_ACCEPT_WAIT_MS } from "./limits.ts";
+import { PAGE_ACCEPT_POLL_MS, PAGE_ACCEPT_WAIT_MS, PAGE_LINK_LENGTH_MAX } from "./limits.ts";
 
 type Uses = Omit<OncallDeps, "routes">;
 type Sender = Pick<AckDraft, "who" | "isVerified">;
 
 export function sendPage(body: PageBody, by: Sender, deps: Uses): Promise<PageResult> {
-  const { message: text, person, receiver, rota } = body;
+  const { link, message: text, person, receiver, rota } = body;
   const [name, ...others] = [person, rota, receiver].filter((one) => one != null);
   if (name === undefined || others.length > 0)
     throw invalid("invalid page: set exactly one of person, rota and receiver");
@@ -32,6 +33,10 @@ export function sendPage(body: PageBody, by: Sender, deps: Uses): Promise<PageRe
   if (text.trim() === "" || text.length > ACK_TEXT_MAX) {
     throw invalid(`invalid page: the message must have 1 to ${ACK_TEXT_MAX} characters`);
   }
+  if (link != null && (!HTTP_URL.test(link) || link.length > PAGE_LINK_LENGTH_MAX))
+    throw invalid(
+      `invalid page: the link must be an HTTP URL of at most ${PAGE_LINK_LENGTH_MAX} characters`,
+    );
   const message = `${by.who} is paging ${name}: ${text.trim()}`;
   const suffix = Buffer.from(deps.random.bytes(4)).toString("hex");
   const state = {
@@ -42,6 +47,7 @@ export function sendPage(body: PageBody, by: Sender, deps: Uses): Promise<PageRe
     message,
     details: `<p>${escapeHtml(message)}</p>`,
     name: "page",
+    ...(link != null && { fields: { incident_url: link } }),
   };
   return person == null
     ? pageSteps(name, rota != null, state, deps)

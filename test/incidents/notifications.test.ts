@@ -10,7 +10,7 @@ import {
   notifiedList,
   obstacleStatements,
   pastStatements,
-  summaryLine,
+  rowStatus,
 } from "#api/notification-text.ts";
 import { findAlerts } from "#incidents/list/find-alerts.ts";
 import { readNotifications } from "#incidents/notifications.ts";
@@ -320,11 +320,11 @@ function wordsOf(site) {
 }
 
 /** The line of a list for the alerts with these names. */
-const lineOf = (site, ...keys) =>
-  summaryLine(
-    read(site).filter(({ key }) => keys.includes(key)),
-    wordsOf(site),
-  ).text;
+function lineOf(site, ...keys) {
+  const answers = read(site).filter(({ key }) => keys.includes(key));
+  const { detail, next, text } = rowStatus(answers, wordsOf(site));
+  return [text, detail, next].filter(Boolean).join(". ");
+}
 
 const labels = (alertname, host = "d") => ({ alertname, host, team: "ops" });
 
@@ -333,7 +333,7 @@ test("an alert that resolves during group_wait was routed, and is not sent", () 
   site.fire(labels("Brief", "a"));
   site.at(5).resolve(labels("Brief", "a"));
   for (const second of [6, 200])
-    expect(lineOf(site.at(second), "Brief")).toBe("resolved before it was sent");
+    expect(lineOf(site.at(second), "Brief")).toBe("Resolved before it was sent");
   expect(
     read(site)[0]
       .recipients.map(({ name }) => name)
@@ -346,11 +346,11 @@ test("an alert that joins a group is not reported as sent before group_interval 
   site.fire(labels("First"));
   site.at(30).fire(labels("Second"));
   site.at(37);
-  expect(lineOf(site, "Second")).toBe("waiting for its group, chat in 30 s");
+  expect(lineOf(site, "Second")).toBe("Unacknowledged. Next: chat in 30 s");
   expect(lineOf(site, "First", "Second")).toBe(
-    "chat notified 20 s ago, 1 not sent yet, chat in 30 s",
+    "Unacknowledged. chat notified 20 s ago. Next: chat in 30 s",
   );
-  expect(lineOf(site.at(77), "First", "Second")).toBe("chat notified 10 s ago");
+  expect(lineOf(site.at(77), "First", "Second")).toBe("Unacknowledged. chat notified 10 s ago");
 });
 
 test("a silence is shown once for the alert, and not for each person", () => {

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { Ack } from "#api/acks.ts";
-import { assigneeStatement, summaryLine } from "#api/notification-text.ts";
+import { assigneeStatement, rowStatus } from "#api/notification-text.ts";
 import type { ListedEvent } from "#api/topics.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { timeWords } from "../../src/ui/acks/ack-format.ts";
@@ -51,9 +51,12 @@ const entry = (name: string, state: string, more = {}) => ({
   ...more,
 });
 const told = (name: string, more = {}) => entry(name, "sent", { sent: at(-9), ...more });
-const lineOf = (...answers) => summaryLine(answers, timeWords(NOW)).text;
+function lineOf(...answers) {
+  const { next, text } = rowStatus(answers, timeWords(NOW));
+  return next ? `${text}. ${next}` : text;
+}
 
-describe("the Notifications column shows", () => {
+describe("the Status column shows", () => {
   const sent = [told("ops"), told("chat"), entry("phone", "failed")];
   const next = [
     entry("chris", "scheduled", { next: at(21) }),
@@ -61,29 +64,41 @@ describe("the Notifications column shows", () => {
   ];
   const assignee = { name: "Emil", since: at(-1) };
 
-  test("failures, the next escalation and the recipients of an unacknowledged alert", () => {
+  test("a page that failed or reached nobody instead of any other status", () => {
     expect(lineOf({ state: "failed", recipients: [...sent, ...next] })).toBe(
-      "phone failed, ops and chat notified 9 min ago, ben in 6 min",
+      "phone failed. Next: ben in 6 min",
     );
-    expect(lineOf({ state: "no-route", recipients: [] })).toBe("no route or handler");
+    expect(lineOf({ state: "no-route", recipients: [] })).toBe("No route or handler");
+    const unstaffed = { state: "sent", recipients: [told("chat"), entry("ops", "nobody-on-call")] };
+    expect(lineOf(unstaffed)).toBe("Nobody is on call");
+    expect(lineOf(unstaffed, { state: "acknowledged", recipients: [], assignee })).toBe(
+      "Nobody is on call; 1 unacknowledged, 1 acknowledged by Emil",
+    );
   });
 
-  test("each person once, whatever their contact methods", () => {
+  test("the next person, rather than another contact method of the same one", () => {
     const person = { person: "anna" };
     const third = entry("Anna", "scheduled", { ...person, next: at(1) });
     const recipients = [told("chat"), told("Anna", person), told("Anna", person), third];
     expect(lineOf({ state: "sent", recipients: [...recipients, ...next] })).toBe(
-      "Anna paged 9 min ago, ben in 6 min",
+      "Unacknowledged. Next: ben in 6 min",
     );
-    expect(lineOf({ state: "sent", recipients })).toBe("Anna paged 9 min ago, again in 1 min");
+    expect(lineOf({ state: "sent", recipients })).toBe("Unacknowledged. Next: Anna again in 1 min");
   });
 
   test("only the assignee and any reassignment of an acknowledged alert", () => {
     const answer = { state: "acknowledged", recipients: sent, assignee };
-    expect(lineOf(answer)).toMatch(/^Emil since \d\d:\d\d$/);
-    expect(lineOf({ ...answer, assignee: { ...assignee, "reassigned-to": "ben" } })).toBe(
-      "Emil reassigned to ben",
+    expect(lineOf(answer)).toBe("Acknowledged by Emil");
+    const limited = { ...assignee, until: at(60) };
+    expect(lineOf({ ...answer, assignee: limited })).toMatch(
+      /^Acknowledged by Emil until .*\d\d:\d\d$/,
     );
+    expect(lineOf({ ...answer, assignee: { ...limited, snoozed: true } })).toMatch(
+      /^Snoozed until .*\d\d:\d\d by Emil$/,
+    );
+    const reassigned = { ...answer, assignee: { ...assignee, "reassigned-to": "ben" } };
+    expect(lineOf(reassigned)).toBe("Reassigned to ben by Emil");
+    expect(lineOf({ ...reassigned, recipients: [entry("ben", "failed")] })).toBe("ben failed");
   });
 
   test("how many alerts of a folded row are acknowledged", () => {
@@ -91,14 +106,14 @@ describe("the Notifications column shows", () => {
       { state: "acknowledged", recipients: [], assignee },
       { state: "scheduled", recipients: next },
     ];
-    expect(lineOf(...both)).toBe("ben in 6 min, Emil acknowledged 1 of 2");
+    expect(lineOf(...both)).toBe("1 unacknowledged, 1 acknowledged by Emil. Next: ben in 6 min");
   });
 
   test("what mutes an alert, and when it is sent afterwards", () => {
     const muted = (state: string) =>
       lineOf({ state, recipients: [entry("ops", state, { next: at(6) })] });
-    expect(muted("muted")).toBe("muted by a time interval, ops in 6 min");
-    expect(muted("silenced")).toBe("silenced, ops in 6 min");
+    expect(muted("muted")).toBe("Muted by a time interval. Next: ops in 6 min");
+    expect(muted("silenced")).toBe("Silenced. Next: ops in 6 min");
   });
 });
 

@@ -1,5 +1,6 @@
 /** Names a set of alerts by rule and place, for messages and the incident's page. */
 
+import { LOCATION_LABELS } from "#domain/locations.ts";
 import { hasPagerLabels } from "#domain/pager-alert-ids.ts";
 import { pluralize } from "#lib/formats/readable.ts";
 import { truncate } from "#lib/formats/truncate.ts";
@@ -8,9 +9,8 @@ import type { AlertView } from "./alert-view.ts";
 
 type Named = Pick<AlertView, "rule" | "labels" | "summary">;
 
-/** Labels that name the affected thing, and labels that name its location, by preference. */
+/** Labels that name the affected thing, by preference. */
 const TARGETS = ["host", "hostname", "pod", "node", "instance", "service", "device"];
-const LOCATIONS = ["dc", "datacenter", "site", "region", "zone", "namespace", "cluster", "env"];
 /** Labels that say who collects or handles an alert, and not what is affected. */
 const ROUTING = ["job", "team", "owner", "kind", "priority", "prometheus", "replica", "monitor"];
 
@@ -28,7 +28,7 @@ export function headlineOf(alerts: readonly Named[], groupLabels: Labels = {}): 
   const one = known || target === "name" ? targets[0] : `${target} ${targets[0]}`;
   const on = targets.length === 1 ? one : pluralize(targets.length, target ?? "", pluralOf(target));
   const shared = sharedLabels(alerts);
-  const location = LOCATIONS.find((name) => shared.has(name));
+  const location = LOCATION_LABELS.find((name) => shared.has(name));
   const notes = [...shared]
     .filter(([name]) => Object.hasOwn(groupLabels, name) && name !== target && name !== location)
     .map((pair) => pair.join("="));
@@ -55,7 +55,7 @@ function namesOf(alerts: readonly Named[]): readonly string[] {
 function distinguishingLabel(alerts: readonly Named[]): string | undefined {
   return shownLabels(alerts[0] ?? { labels: {} })
     .filter(([name, value]) => /\p{L}/u.test(value) && !/^(_|kapacitor)/.test(name))
-    .filter(([name]) => !LOCATIONS.includes(name) && !ROUTING.includes(name))
+    .filter(([name]) => !LOCATION_LABELS.includes(name) && !ROUTING.includes(name))
     .filter(([name]) => alerts.every(({ labels }) => labels[name]))
     .map(([name]) => ({ name, count: valuesOf(alerts, name).length }))
     .sort((a, b) => b.count - a.count)[0]?.name;

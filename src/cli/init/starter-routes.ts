@@ -16,6 +16,10 @@ export function starterRoutes(receiver: Receiver | undefined): StarterFile {
   group_by: [alertname]    # one notification per rule
   group_wait: 5s           # how long to wait for related alerts
   group_interval: 30s      # the minimum time between updates
+  # To get one notification for all critical alerts of a site, use your own label for "site":
+  # routes:
+  #   - {level: critical, matchers: ['site =~ ".+"'], group_by: [site]}
+  #   - {level: critical}    # alerts without a site stay grouped by rule
 receivers:
   - name: ops
     ${integration}

@@ -29,8 +29,14 @@ import {
   shownText,
   snoozable,
 } from "#incidents/links/changes.ts";
-import { type SilenceOptions, shownLevel } from "#incidents/links/silencing.ts";
+import {
+  rulesOf,
+  type SilenceOptions,
+  shownLevel,
+  spansRules,
+} from "#incidents/links/silencing.ts";
 import type { Time } from "#lib/time.ts";
+import type { Matcher } from "#matchers/matcher.ts";
 import { listed } from "#oncall/report/format.ts";
 import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import {
@@ -62,8 +68,8 @@ export interface ControlsContext {
   /** False if the history, which keeps the notes, is turned off. */
   readonly canNote: boolean;
   silenceOf(alert: Located): SilenceOptions;
-  /** A silence of all alerts also mutes those that join their group. */
-  readonly silencesGroup: boolean;
+  /** Set if a silence of all alerts also mutes those that join their group. */
+  readonly silenceScope: readonly Matcher[] | undefined;
   /** See `reassignTargets`. */
   targetsOf(alerts: readonly FiringAlert[]): readonly string[];
 }
@@ -267,7 +273,7 @@ function reassignControl({ all }: OpenView, context: ControlsContext): Control {
 
 function silenceControl(
   { all, own }: OpenView,
-  { claim, now, silenceOf, silencesGroup }: ControlsContext,
+  { claim, now, silenceOf, silenceScope }: ControlsContext,
 ): Control {
   const options = all.map(silenceOf);
   const [first] = options.flatMap(({ possible }) => possible ?? []).sort((a, b) => a.ms - b.ms);
@@ -281,10 +287,22 @@ function silenceControl(
   const length = isShort ? `until ${at(first)}` : `for ${formatDuration(ACK_SILENCE_MS)}`;
   const hasChoice = claim.tags === undefined && all.length > own.length;
   const severity = levelName(shownLevel(all)).toLowerCase();
-  const scope =
-    silencesGroup && options.every(({ possible }) => possible)
-      ? `<p class="foot">Silence also mutes later alerts of this group, up to the severity ${severity}.</p>`
-      : "";
+  const ofGroup = options.every(({ possible }) => possible) ? silenceScope : undefined;
+  if (ofGroup && spansRules(ofGroup)) {
+    const rules = rulesOf(all);
+    return menu("silence", "Silence…", [
+      button(
+        "silence rules",
+        `Only ${rules.length > 1 ? "these rules" : "this rule"}, ${length}`,
+        "act large wide",
+      ),
+      `<p class="foot wide">That also mutes later alerts of ${text(listed(rules))} in this group, up to the severity ${severity}.</p>`,
+      button("silence", `Every rule of this group, ${length}`, "act large wide"),
+    ]);
+  }
+  const scope = ofGroup
+    ? `<p class="foot">Silence also mutes later alerts of this group, up to the severity ${severity}.</p>`
+    : "";
   if (!hasChoice && undo === undefined) return [button("silence", `Silence ${length}`), scope];
   const isOwnPossible = hasChoice && own.some((alert) => silenceOf(alert).possible);
   return menu("silence", "Silence…", [

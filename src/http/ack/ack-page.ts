@@ -116,6 +116,7 @@ async function renderFiring(
   const title = titleOf(main, claim.tags);
   const parts = [
     header(main, title, context),
+    firstAlert(all),
     isOwnResolved
       ? "<p>The alert of your notification has been resolved, but other alerts of its incident are firing.</p>"
       : "",
@@ -166,6 +167,14 @@ function header(alerts: readonly FiringAlert[], title: string, { now }: Controls
       : ruleLines.join("");
   return `<header>${stateLine(level, startOf(alerts), now.ms)}
 <h1>${text(title)}</h1><p class="tags">${tags}</p>${about}</header>`;
+}
+
+/** The first alert need not be the cause, so the line claims only the order. */
+function firstAlert(alerts: readonly FiringAlert[]): string {
+  const [first, second] = alerts.toSorted((a, b) => beganAt(a).ms - beganAt(b).ms);
+  if (first === undefined || second === undefined) return "";
+  const rule = text(ruleOf(first.topic, first.state));
+  return `<p>First: ${text(titleOf([first]))} (${rule}), ${at(beganAt(first), "at")}</p>`;
 }
 
 function clearedAck(alerts: readonly FiringAlert[], { names }: ControlsContext): string {

@@ -134,7 +134,7 @@ async function respondToClaim(
     now: services.clock.now(),
     browser: visitor.browser,
     silenceOf: silenceOptions(services),
-    silencesGroup: view.kind === "open" && scopeOf(claim, view.all, services) !== undefined,
+    silenceScope: view.kind === "open" ? scopeOf(claim, view.all, services) : undefined,
     targetsOf: (alerts: readonly FiringAlert[]) => reassignTargets(alerts, claim, services),
     canNote: services.actions.isEnabled,
     answers: view.kind === "open" ? await notificationsOf(view.all, services) : [],

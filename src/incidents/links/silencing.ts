@@ -7,13 +7,15 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { FIRING_LEVELS, type Level, levelName, OK } from "#alert/level.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
 import { routeOfLink } from "#alertmanager/group-link.ts";
 import { groupScope } from "#alertmanager/group-scope.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import type { Time } from "#lib/time.ts";
-import { silencesOf } from "#matchers/by-id.ts";
-import type { Matcher } from "#matchers/matcher.ts";
+import { uuid4 } from "#lib/uuid.ts";
+import { oneOf, silencesOf } from "#matchers/by-id.ts";
+import { asLabelMatcher, type Matcher } from "#matchers/matcher.ts";
 import type { SilenceFeature } from "#silences/feature.ts";
 import { SILENCE_MATCHERS_MAX } from "#silences/limits.ts";
 import { coverageOf, type Matchable, type Silence, silenceStatus } from "#silences/silence.ts";
@@ -76,6 +78,7 @@ export async function silenceAlerts(
   alerts: readonly Located[],
   author: string,
   services: Runtime & RouteReads & SilenceFeature,
+  extent: "group" | "rules" = "group",
 ): Promise<Silencing> {
   const optionsOf = silenceOptions(services);
   const wanted = alerts.flatMap((alert) => {
@@ -85,13 +88,16 @@ export async function silenceAlerts(
   if (wanted.length === 0) return { kind: "unchanged" };
   const until = wanted.map(({ possible }) => possible).reduce((a, b) => (b.ms < a.ms ? b : a));
   // The group's matchers would also extend the time of the alerts that are left out.
-  const scope = wanted.length === alerts.length ? scopeOf(claim, alerts, services) : undefined;
+  const ofGroup = wanted.length === alerts.length ? scopeOf(claim, alerts, services) : undefined;
+  const rules = asLabelMatcher(oneOf(RULE, rulesOf(alerts)));
+  const scope = ofGroup && extent === "rules" ? [...ofGroup, rules] : ofGroup;
   const isInScope = scope && coverageOf({ matchers: scope });
   const outside = wanted.filter((alert) => !isInScope?.(subjectOf(alert)));
   const lists = [
     ...(scope && outside.length < wanted.length ? [scope] : []),
     ...silencesOf(outside.map(({ topic, state }) => ({ topic, id: state.id }))),
   ];
+  const batch = lists.length > 1 && { batch: uuid4(services.random) };
   const edits = await Promise.all(
     lists.map((matchers) =>
       services.silences.create({
@@ -103,11 +109,23 @@ export async function silenceAlerts(
         author,
         changedBy: author,
         comment: ACK_PAGE_SILENCE_COMMENT,
+        ...batch,
       }),
     ),
   );
   const refusal = edits.find((edit) => edit.kind === "refused");
   return refusal ?? { kind: "done", count: wanted.length, until, coversGroup: lists[0] === scope };
+}
+
+const RULE = "tag:alertname";
+
+export function rulesOf(alerts: readonly Located[]): readonly string[] {
+  return [...new Set(alerts.map(({ state, topic }) => ruleOf(topic, state)))];
+}
+
+/** True if the matchers of a group also mute other rules than the ones that are firing. */
+export function spansRules(scope: readonly Matcher[]): boolean {
+  return !scope.some(({ isEqual, isRegex, name }) => name === RULE && isEqual && !isRegex);
 }
 
 /** The highest level of the later alerts that a group's silence mutes. */
@@ -143,5 +161,6 @@ export function scopeOf(
     }),
   );
   const matchers = [...scope, ...notWorse];
-  return scope.length > 0 && matchers.length <= SILENCE_MATCHERS_MAX ? matchers : undefined;
+  // One more matcher may limit the silence to some rules.
+  return scope.length > 0 && matchers.length < SILENCE_MATCHERS_MAX ? matchers : undefined;
 }

@@ -1,6 +1,6 @@
 /** Shows the notification status of one alert or of a group. */
 
-import { summaryLine } from "#api/notification-text.ts";
+import { rowStatus } from "#api/notification-text.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
@@ -8,13 +8,14 @@ import { timeWords } from "./ack-format.ts";
 
 export function NotificationStatus({ alerts, now }: { alerts: readonly Alert[]; now: number }) {
   const answers = alerts.map(({ notifications }) => notifications);
-  const { tone, text, detail } = summaryLine(answers, timeWords(now));
+  const { tone, text, detail, next } = rowStatus(answers, timeWords(now));
   return (
     <ul class="outcomes">
       <li class={tone} title={escapeHidden(`${text}. ${detail}`.trim())}>
         <StatusIcon name={tone} />
         {escapeHidden(text)}
       </li>
+      {next !== "" && <li class="next-step">{escapeHidden(next)}</li>}
     </ul>
   );
 }

@@ -12,12 +12,7 @@ import { escapeHidden } from "../components/name.tsx";
 import type { Fold } from "./alert.ts";
 import { useChanges } from "./changes.ts";
 import { RowSummary } from "./row-summary.tsx";
-
-/** The time range that all level timelines on the page share. */
-export interface TimeRange {
-  readonly from: number;
-  readonly to: number;
-}
+import type { TimeRange } from "./time-range.ts";
 
 /** The state of a row's selection checkbox. */
 export interface RowSelection {
@@ -33,7 +28,7 @@ interface RowProps {
   readonly unfold: (key: string) => void;
   /** Undefined if the row cannot be selected. */
   readonly pick?: RowSelection | undefined;
-  /** Replaces the Notifications column. */
+  /** Replaces the Status column. */
   readonly statusCell?: ComponentChildren;
   /** Rendered at the end of the row. */
   readonly action: ComponentChildren;

@@ -14,9 +14,10 @@ import { AlertSilence } from "../silences/alert-silence.tsx";
 import { covers, groupMatchers, THIS_ALERT } from "../silences/draft.ts";
 import { SilenceForm } from "../silences/silence-form.tsx";
 import { type Alert, type Fold, singleRow } from "./alert.ts";
-import { AlertRow, type TimeRange } from "./alert-row.tsx";
+import { AlertRow } from "./alert-row.tsx";
 import { loadUnacknowledged } from "./load-alerts.ts";
 import type { AlertSelection } from "./selection/use-selection.ts";
+import type { TimeRange } from "./time-range.ts";
 
 /** Props that all rows share. */
 export interface SharedRowProps {
@@ -96,6 +97,7 @@ export function FiringRow(props: FiringRowProps) {
       {isFormOpen && draft.chosen !== undefined && (
         <AlertSilence
           alert={fold.first}
+          incident={fold.all}
           chosen={draft.chosen}
           choose={(chosen) => change({ fold, chosen })}
           onCancel={() => change(undefined)}

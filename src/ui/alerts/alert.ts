@@ -192,12 +192,12 @@ export const singleRow = (alert: Alert): Fold => ({
 export const urgencyOf = (alerts: readonly Alert[]): number =>
   alerts.reduce((max, one) => (one.acknowledged ? max : Math.max(max, rankOf(one))), RANKS.INFO);
 
-/** Sorts what needs a person first, then by level, then by size, then newest first. */
+/** Sorts by level, then what needs a person first, then by size, then newest first. */
 function sortRows(folds: Fold[]): readonly Fold[] {
   return folds.sort(
     (a, b) =>
-      urgencyOf(b.all) - urgencyOf(a.all) ||
       rankOf(b.first) - rankOf(a.first) ||
+      urgencyOf(b.all) - urgencyOf(a.all) ||
       b.size - a.size ||
       b.first.beganMs - a.first.beganMs,
   );

@@ -2,10 +2,8 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { DAY_MS } from "#lib/time-units.ts";
 import { splitTerms } from "#matchers/syntax.ts";
 import { type AckActions, useAckActions } from "../acks/use-ack-actions.tsx";
-import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { FilterTerms } from "../components/label-chip.tsx";
 import { FiringCountChart, LevelTimeline } from "../components/level-timeline.tsx";
@@ -16,8 +14,8 @@ import { useShortcuts } from "../components/shortcuts.ts";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
 import { Windowed, WindowedGroups } from "../components/windowed.tsx";
+import { expireBatch, mutedCount } from "../silences/batches.ts";
 import { type Alert, shortTopic } from "./alert.ts";
-import type { TimeRange } from "./alert-row.tsx";
 import {
   FiringRow,
   ResolvedRow,
@@ -33,6 +31,8 @@ import { HealthAlerts, SingleReceiverTip } from "./health-alerts.tsx";
 import { LevelCounts } from "./level-counts.tsx";
 import { allOf, countByLevel, formatAnnouncement, type Group } from "./listing.ts";
 import { type Alerts, useAlerts } from "./load-alerts.ts";
+import { findOutages, type Outage } from "./outage/outage.ts";
+import { OutageLine } from "./outage/outage-line.tsx";
 import { Pager } from "./pager.tsx";
 import { type Pending, PendingAlerts, usePendingAlerts } from "./pending-alerts.tsx";
 import { RejectedAlerts } from "./rejected-alerts.tsx";
@@ -40,8 +40,12 @@ import { BulkActions } from "./selection/bulk-actions.tsx";
 import { useSelection } from "./selection/use-selection.ts";
 import { StaleAlerts } from "./stale-alerts.tsx";
 import { Crosshair, TableHeader } from "./table-header.tsx";
+import { type TimeRange, timeRangeOf } from "./time-range.ts";
 import { UnackedBanner } from "./unacked-banner.tsx";
 import { useListing } from "./use-listing.ts";
+
+/** The alerts of older outages are only in the list. */
+const OUTAGES_SHOWN = 3;
 
 export function AlertsPage({ route }: { route: Route }) {
   const filter = route.query.get("q") ?? "";
@@ -111,7 +115,8 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
   const { counts, firing, isPaged } = alerts;
   const isQuiet = counts.all.firing === 0;
   const all = useMemo(() => allOf(alerts), [alerts]);
-  const hours: TimeRange = { from: now - DAY_MS, to: now };
+  const outages = useMemo(() => findOutages(filtered, now).slice(0, OUTAGES_SHOWN), [filtered]);
+  const hours = timeRangeOf(outages[0]?.alerts ?? filtered, now);
   const change = (words: Readonly<Record<string, string>>): void =>
     updateRoute(route, { page: "", ...words });
   const parts: SharedRowProps = {
@@ -136,7 +141,9 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
   const hasRows = !isQuiet || resolved.length + silenced.length > 0;
   return (
     <>
-      {!isQuiet && <Summary {...{ alerts, filter, filtered, now, ackActions }} />}
+      {!isQuiet && (
+        <Summary {...{ alerts, filter, filtered, outages, now, ackActions }} onDone={done} />
+      )}
       {counts.all.firing + counts.all.silenced > 0 && <StaleAlerts onResolved={done} />}
       <div class="page">
         <ErrorMessage text={errorText} />
@@ -210,12 +217,8 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
               key={alert.key}
               {...{ alert, ...parts }}
               silence={alerts.silences.get(alert.silence)}
-              covered={counts.silences[alert.silence] ?? 1}
-              end={(id) =>
-                runAction("Could not expire the silence", () =>
-                  call("DELETE /alerts/silences/:id", { params: { id } }),
-                )
-              }
+              covered={mutedCount(alert.silence, alerts.silences.values(), counts.silences) || 1}
+              end={(id) => runAction("Could not expire the silence", () => expireBatch(id))}
             />
           )}
         </DimmedSection>
@@ -231,19 +234,44 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
 interface SummaryProps {
   readonly filter: string;
   readonly filtered: readonly Alert[];
+  readonly outages: readonly Outage[];
   readonly alerts: Alerts;
   readonly now: number;
   readonly ackActions: AckActions;
+  readonly onDone: () => void;
 }
 
-/** The counts by level, and warnings about unacknowledged alerts and failing handlers. */
-function Summary({ alerts, filter, filtered, now, ackActions }: SummaryProps) {
+/** The counts by level, the outages, and warnings about unacknowledged alerts and failing handlers. */
+function Summary({ alerts, filter, filtered, outages, now, ackActions, onDone }: SummaryProps) {
+  const [unticked, setUnticked] = useState<Readonly<Record<string, ReadonlySet<string>>>>({});
+  const untickedOf = ({ key }: Outage): ReadonlySet<string> => unticked[key] ?? new Set();
+  const toggle = (outage: Outage, rule: string): void =>
+    setUnticked({
+      ...unticked,
+      [outage.key]: untickedOf(outage).symmetricDifference(new Set([rule])),
+    });
+  const isPartial = alerts.isPaged && alerts.counts.matching.firing > filtered.length;
+  // Without all alerts, the banner cannot count those that the outages leave out.
+  const inOutages = new Set(
+    isPartial
+      ? []
+      : outages.flatMap((one) => one.alerts.filter(({ rule }) => !untickedOf(one).has(rule))),
+  );
   return (
-    <section class="now">
+    <section class="now alert-summary">
       <h1 class="level-counts">
         <LevelCounts counts={alerts.counts.levels} />
       </h1>
-      <UnackedBanner {...{ alerts, filter, filtered, now, ackActions }} />
+      {outages.map((outage) => (
+        <OutageLine
+          key={outage.key}
+          {...{ outage, now, ackActions, onDone }}
+          pagedFilter={isPartial ? filter : undefined}
+          unticked={untickedOf(outage)}
+          toggle={(rule) => toggle(outage, rule)}
+        />
+      ))}
+      <UnackedBanner {...{ alerts, filter, filtered, inOutages, now, ackActions }} />
       {alerts.isHealthKnown && <HandlerWarnings health={alerts.health} firing={alerts.firing} />}
     </section>
   );

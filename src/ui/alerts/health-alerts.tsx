@@ -1,13 +1,13 @@
 /** Shows health alerts above the alert list, because they mean that the list may be unreliable. */
 
-import { formatDuration } from "../components/format.ts";
+import { formatDuration, pluralize } from "../components/format.ts";
 import { LevelIcon, Time } from "../components/level-icon.tsx";
-import { escapeHidden } from "../components/name.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
 import { editLink } from "../handlers/edit-link.ts";
 import { useShowsTopics } from "../layout/topic-usage.ts";
-import { HEALTH_TOPIC, withoutHandlerFailures } from "./alert.ts";
+import { HEALTH_TOPIC, rankOf, withoutHandlerFailures } from "./alert.ts";
 import type { Alerts } from "./load-alerts.ts";
 
 export function HealthAlerts({ alerts }: { alerts: Alerts }) {
@@ -17,20 +17,29 @@ export function HealthAlerts({ alerts }: { alerts: Alerts }) {
     isHealthKnown && firing.length > 0
       ? withoutHandlerFailures(alerts.healthAlerts, health)
       : alerts.healthAlerts;
-  if (healthAlerts.length === 0) return null;
+  const [worst] = healthAlerts.toSorted((a, b) => rankOf(b) - rankOf(a));
+  if (worst === undefined) return null;
+  const { length } = healthAlerts;
   return (
     <section class="own page" aria-label="Health alerts">
-      <ul>
-        {healthAlerts.map(({ key, topic, id, level, title, beganMs }) => (
-          <li key={key}>
-            <LevelIcon level={level} isNamed />
-            <a href={linkTo("event", { topic, id })} title={escapeHidden(title)} dir="auto">
-              {escapeHidden(title)}
-            </a>
-            <Time at={beganMs} text={formatDuration(Date.now() - beganMs)} />
-          </li>
-        ))}
-      </ul>
+      <details>
+        <summary>
+          <LevelIcon level={worst.level} isNamed /> <b>{pluralize(length, "health alert")}</b>,{" "}
+          {length > 1 && "worst level "}
+          {worst.level.toLowerCase()}: <Name>{worst.title}</Name>
+        </summary>
+        <ul>
+          {healthAlerts.map(({ key, topic, id, level, title, beganMs }) => (
+            <li key={key}>
+              <LevelIcon level={level} isNamed />
+              <a href={linkTo("event", { topic, id })} title={escapeHidden(title)} dir="auto">
+                {escapeHidden(title)}
+              </a>
+              <Time at={beganMs} text={formatDuration(Date.now() - beganMs)} />
+            </li>
+          ))}
+        </ul>
+      </details>
     </section>
   );
 }

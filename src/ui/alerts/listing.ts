@@ -72,8 +72,8 @@ function groupsOf(
     .sort(
       ([n, a], [m, b]) =>
         calls(m) - calls(n) ||
-        urgencyOf(b) - urgencyOf(a) ||
         worst(b) - worst(a) ||
+        urgencyOf(b) - urgencyOf(a) ||
         b.length - a.length,
     )
     .map(([name, alerts]) => ({ name, alerts, folds: foldIncidents(alerts, unfolded, name) }));

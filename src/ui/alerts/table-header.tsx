@@ -2,12 +2,8 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { HOUR_MS } from "#lib/time-units.ts";
-import { formatTime } from "../components/format.ts";
-import type { TimeRange } from "./alert-row.tsx";
-
-/** The interval between axis labels, in hours. */
-const LABEL_HOURS = 6;
+import { formatTime, formatTimeField } from "../components/format.ts";
+import { axisTimes, type TimeRange } from "./time-range.ts";
 
 export function TableHeader({
   name,
@@ -19,31 +15,24 @@ export function TableHeader({
   children: ComponentChildren;
 }) {
   const { from, to } = hours;
-  const named: Date[] = [];
-  const at = new Date(to);
-  at.setMinutes(0, 0, 0);
-  for (; at.getTime() > from; at.setTime(at.getTime() - HOUR_MS)) {
-    if (at.getHours() % LABEL_HOURS === 0) named.push(new Date(at));
-  }
-  const time = (date: Date): string => `${String(date.getHours()).padStart(2, "0")}:00`;
   return (
     <div class="row heads">
       <span />
       <span class="open-name">{name}</span>
       <span class="hours">
         {children}
-        {named.map((date) => {
-          const left = (100 * (date.getTime() - from)) / (to - from);
+        {axisTimes(hours).map((at) => {
+          const left = (100 * (at - from)) / (to - from);
           return (
             // A label near the right edge would overflow.
-            <span key={date.getTime()} style={{ left: `${left}%` }}>
-              {left < 92 && time(date)}
+            <span key={at} style={{ left: `${left}%` }}>
+              {left < 80 && formatTimeField(at).slice(-5)}
             </span>
           );
         })}
       </span>
       <span>Duration</span>
-      <span>Notifications</span>
+      <span>Status</span>
       <span />
     </div>
   );

@@ -15,6 +15,8 @@ interface Props {
   readonly filter: string;
   /** The loaded firing alerts that match the filter. */
   readonly filtered: readonly Alert[];
+  /** These have the button of their outage, so the banner is about the others. */
+  readonly inOutages: ReadonlySet<Alert>;
   readonly now: number;
   readonly ackActions: AckActions;
 }
@@ -23,15 +25,17 @@ export function UnackedBanner({
   alerts: { isPaged, counts },
   filter,
   filtered,
+  inOutages,
   now,
   ackActions,
 }: Props) {
   const unacknowledged = filtered.filter(
-    (alert) => alert.level === "CRITICAL" && isUnacknowledged(alert),
+    (alert) => alert.level === "CRITICAL" && isUnacknowledged(alert) && !inOutages.has(alert),
   );
-  const count = isPaged
-    ? (counts["matching-unacknowledged"] ?? counts.unacknowledged)
-    : unacknowledged.length;
+  const count =
+    isPaged && inOutages.size === 0
+      ? (counts["matching-unacknowledged"] ?? counts.unacknowledged)
+      : unacknowledged.length;
   if (count === 0) return null;
   const [first] = unacknowledged;
   const take = (): void =>
@@ -46,6 +50,7 @@ export function UnackedBanner({
     ),
   );
   const isOne = count === 1;
+  const kind = inOutages.size > 0 ? "other " : filter.trim() === "" ? "" : "matching ";
   return (
     <p class="error-message unacked-banner">
       <StatusIcon name="waiting" />
@@ -54,7 +59,7 @@ export function UnackedBanner({
           {isOne && first !== undefined ? (
             <q>{truncateMessage(first.title)}</q>
           ) : (
-            pluralize(count, filter.trim() === "" ? "critical alert" : "matching critical alert")
+            pluralize(count, `${kind}critical alert`)
           )}{" "}
           {isOne ? "is" : "are"} unacknowledged.
         </b>{" "}

@@ -4,6 +4,7 @@ import type { AlertTimeline } from "#api/incidents.ts";
 import type { Silence } from "#api/silences.ts";
 import { type Alert, alertOf, shortTopic } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
+import { mutedCount } from "../silences/batches.ts";
 
 export interface EventData {
   readonly alert: Alert;
@@ -45,5 +46,5 @@ async function loadSilence(id: string, signal: AbortSignal): Promise<EventData["
     }),
   ]);
   const silence = silences.find((one) => one.id === id);
-  return silence && { ...silence, covered: states?.silences[id] ?? 0 };
+  return silence && { ...silence, covered: mutedCount(id, silences, states?.silences ?? {}) };
 }

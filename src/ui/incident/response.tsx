@@ -7,14 +7,17 @@ import { timeWords } from "../acks/ack-format.ts";
 import { ReassignButton } from "../acks/reassign-button.tsx";
 import { SnoozeButton } from "../acks/snooze-button.tsx";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
+import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
+import { linkTo } from "../components/route.ts";
 import { AlertSilence } from "../silences/alert-silence.tsx";
 import { SilenceForm } from "../silences/silence-form.tsx";
+import { AskForHelp } from "./ask-for-help.tsx";
 import { Notified } from "./next-steps.tsx";
 import type { Subject } from "./subject.ts";
 import type { Group } from "./use-incident.ts";
@@ -75,7 +78,21 @@ function statusOf({ subject: { level, response }, group: { all, answers }, actio
   return { text, detail };
 }
 
-function Actions({ group: { all, proposed }, actions, now, startsSilence, refresh }: Props) {
+/** With its time, the link still leads to this incident after the alert has fired again. */
+function linkOf({ id, time, topic }: Alert): string {
+  return new URL(linkTo("incident", { topic, id, at: time }), location.href).href;
+}
+
+function Actions(props: Props) {
+  const {
+    subject,
+    group: { all, proposed },
+    actions,
+    now,
+    startsSilence,
+    refresh,
+  } = props;
+  const [isAsking, setAsking] = useState(false);
   const [isSilencing, setSilencing] = useState(startsSilence);
   const [edited, choose] = useState<ReadonlySet<string>>();
   const health = usePolled("health", (signal) => call("GET /alerts/health", { signal }), EVERY_MS);
@@ -116,6 +133,14 @@ function Actions({ group: { all, proposed }, actions, now, startsSilence, refres
           now={now}
           hand={(handler, note) => actions.reassign(all, handler, note)}
         />
+        <button
+          type="button"
+          class="act"
+          aria-expanded={isAsking}
+          onClick={() => setAsking(!isAsking)}
+        >
+          Ask for help
+        </button>
         {!isSilencing && all.some(({ silence }) => silence === "") && (
           <button type="button" class="act" onClick={() => setSilencing(true)}>
             Silence
@@ -135,8 +160,9 @@ function Actions({ group: { all, proposed }, actions, now, startsSilence, refres
           />
         )}
       </div>
+      {isAsking && <AskForHelp title={subject.title} link={linkOf(first)} />}
       {isSilencing && chosen !== undefined && (
-        <AlertSilence alert={first} {...{ chosen, choose, onCancel, onDone }} />
+        <AlertSilence alert={first} incident={all} {...{ chosen, choose, onCancel, onDone }} />
       )}
       {isSilencing && chosen === undefined && (
         <SilenceForm

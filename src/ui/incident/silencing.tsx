@@ -1,12 +1,13 @@
 /** Shows the silence that mutes an alert, and expires it. */
 
 import { useState } from "preact/hooks";
-import { type ApiError, call } from "../api/api.ts";
+import type { ApiError } from "../api/api.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
+import { expireBatch } from "../silences/batches.ts";
 import type { EventData } from "./load-event.ts";
 
 interface Props {
@@ -17,9 +18,7 @@ interface Props {
 export function ActiveSilence({ silence, refresh }: Props) {
   const [errorText, setErrorText] = useState("");
   const end = async (id: string): Promise<void> => {
-    await call("DELETE /alerts/silences/:id", { params: { id } }).catch((error: ApiError) =>
-      setErrorText(error.message),
-    );
+    await expireBatch(id).catch((error: ApiError) => setErrorText(error.message));
     refresh();
   };
   const { covered } = silence;

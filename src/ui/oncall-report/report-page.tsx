@@ -22,18 +22,22 @@ import { updateRoute } from "../components/use-route.ts";
 import { NightLanes } from "./night-lanes.tsx";
 import { NoisyRules } from "./noisy-rules.tsx";
 import { PagesByRule } from "./pages-by-rule.tsx";
-import { parseRange, REPORT_RANGES, spanOf } from "./ranges.ts";
+import { lastShift, parseRange, REPORT_RANGES, spanOf } from "./ranges.ts";
 import { ResponseTimes } from "./response-times.tsx";
 
 const EVERY_MS = 60_000;
 
 export function OnCallReportPage({ route }: { route: Route }) {
-  const past = parseRange(route.query.get("past"));
   const rota = route.query.get("rota") ?? "";
+  const ranges = REPORT_RANGES.filter(([name]) => name !== "shift" || rota !== "");
+  const wanted = parseRange(route.query.get("past"));
+  const past = ranges.some(([name]) => name === wanted) ? wanted : "night";
   const night = useNight();
   const loadNight = useRef(nightLoader());
-  const load = (signal: AbortSignal) => {
-    const span = spanOf(past, night, Date.now());
+  const loadSpan = async (): Promise<Span> =>
+    past === "shift" ? await lastShift(rota, Date.now()) : spanOf(past, night, Date.now());
+  const load = async (signal: AbortSignal) => {
+    const span = await loadSpan();
     return past === "night"
       ? loadNight.current(span, rota, signal)
       : loadReport(span, { rota }, signal);
@@ -51,7 +55,7 @@ export function OnCallReportPage({ route }: { route: Route }) {
   const { errorText, runAction } = useActionRunner(() => {});
   const saveCsv = (csv: "incidents" | "times") =>
     runAction("Could not export the report", async () => {
-      const report = await loadReport(spanOf(past, night, Date.now()), { rota, csv });
+      const report = await loadReport(await loadSpan(), { rota, csv });
       // Without the byte order mark, Excel does not read the file as UTF-8.
       download(`on-call-${csv}.csv`, `\uFEFF${report.csv}`, "text/csv");
     });
@@ -76,7 +80,7 @@ export function OnCallReportPage({ route }: { route: Route }) {
           </h1>
           <fieldset class="choice">
             <legend>Time range</legend>
-            {REPORT_RANGES.map(([name, words]) => (
+            {ranges.map(([name, words]) => (
               <label key={name}>
                 <input
                   type="radio"

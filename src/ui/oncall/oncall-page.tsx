@@ -23,6 +23,7 @@ import {
   lanesOf,
   WEEKS,
 } from "./calendar.ts";
+import { Handoff } from "./handoff.tsx";
 import { Legend } from "./legend.tsx";
 import { PageAnyone } from "./page-form.tsx";
 import { People } from "./people.tsx";
@@ -187,6 +188,9 @@ function Rotas({ data, calendar, route, refresh }: Props) {
         <Permitted to="respond">
           <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
         </Permitted>
+        {listed.map((rota) => (
+          <Handoff key={rota.id} rota={rota} self={self.person?.id} zone={calendar.zone} />
+        ))}
         <Problems
           {...{ problems, people }}
           zone={calendar.zone}

@@ -1,26 +1,43 @@
 /** Names the incidents that come with a rota's current shift. */
 
+import type { OpenIncident } from "#api/incidents.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { LevelIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
+import { browserZone } from "./zone.ts";
 
 const EVERY_MS = 10_000;
 const SHOWN_MAX = 10;
 
-export function OpenIncidents({ rota }: { rota: string }) {
-  const { data } = usePolled(
-    `open ${rota}`,
-    (signal) => call("GET /oncall/incidents", { query: { rota }, signal }),
+export function useOpenIncidents(query: {
+  readonly rota: string;
+  readonly zone: string;
+  readonly handoff?: true;
+}): readonly OpenIncident[] | undefined {
+  return usePolled(
+    `open ${JSON.stringify(query)}`,
+    (signal) => call("GET /oncall/incidents", { query, signal }),
     EVERY_MS,
-  );
-  const { incidents = [] } = data ?? {};
+  ).data?.incidents;
+}
+
+export function OpenIncidents({ rota }: { rota: string }) {
+  const incidents = useOpenIncidents({ rota, zone: browserZone() }) ?? [];
   if (incidents.length === 0) return null;
   return (
     <span class="open-incidents">
       <b>Open incidents</b>
-      {incidents.slice(0, SHOWN_MAX).map(({ id, level, status, title, topic }) => (
+      <IncidentList incidents={incidents} />
+    </span>
+  );
+}
+
+export function IncidentList({ incidents }: { incidents: readonly OpenIncident[] }) {
+  return (
+    <>
+      {incidents.slice(0, SHOWN_MAX).map(({ id, level, note, status, title, topic }) => (
         <span key={`${topic} ${id}`}>
           <LevelIcon level={level} />
           <span>
@@ -28,10 +45,11 @@ export function OpenIncidents({ rota }: { rota: string }) {
               {escapeHidden(title)}
             </a>
             , {escapeHidden(status)}
+            {note !== undefined && <small dir="auto">{escapeHidden(note)}</small>}
           </span>
         </span>
       ))}
       {incidents.length > SHOWN_MAX && `and ${incidents.length - SHOWN_MAX} more`}
-    </span>
+    </>
   );
 }

@@ -1,6 +1,6 @@
 /** Pages a person, a rota or a receiver by hand, and shows whether anybody has answered. */
 
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { PageResult } from "#api/oncall.ts";
 import { followUpText } from "#domain/manual-pages.ts";
 import { call } from "../api/api.ts";
@@ -28,7 +28,13 @@ interface SentPage extends PageResult {
 const GROUPS = { rota: "Rotas", receiver: "Receivers, with their steps", person: "People" };
 const keyOf = ({ id, kind }: Target): string => `${kind} ${id}`;
 
-export function PageAnyone({ data: { people, rotas } }: { data: OnCall }) {
+/** The incident that a page asks for help with. */
+interface About {
+  readonly message: string;
+  readonly link: string;
+}
+
+export function PageAnyone({ data: { people, rotas }, about }: { data: OnCall; about?: About }) {
   const { data } = usePolled(
     "paging receivers",
     (signal) => call("GET /alerts/routes", { signal }),
@@ -48,16 +54,27 @@ export function PageAnyone({ data: { people, rotas } }: { data: OnCall }) {
       .filter(({ ways }) => ways.length > 0)
       .map(({ id, name }): Target => ({ kind: "person", id, name })),
   ];
-  return <PageForm targets={targets} />;
+  return <PageForm {...{ targets, about }} />;
 }
 
-export function PageForm({ targets }: { targets: readonly Target[] }) {
-  const [message, setMessage] = useState("");
+export function PageForm({
+  targets,
+  about,
+}: {
+  targets: readonly Target[];
+  about?: About | undefined;
+}) {
+  const [message, setMessage] = useState(about?.message ?? "");
   const [chosen, choose] = useState("");
   const [isSending, setSending] = useState(false);
   const [sent, setSent] = useState<SentPage>();
   const { name: user } = useOwnName();
   const { errorText, runAction } = useActionRunner(() => setSending(false));
+  const form = useRef<HTMLFormElement>(null);
+  // On a phone, the form of an incident opens below the screen.
+  useEffect(() => {
+    if (about) form.current?.scrollIntoView({ block: "center" });
+  }, []);
   const target = targets.find((one) => keyOf(one) === chosen) ?? targets[0];
   if (target === undefined) return null;
   const name = escapeHidden(target.name);
@@ -66,15 +83,16 @@ export function PageForm({ targets }: { targets: readonly Target[] }) {
     setSending(true);
     void runAction(`Could not page ${name}`, async () => {
       const page = await call("POST /oncall/pages", {
-        body: { [target.kind]: target.id, message, user },
+        body: { [target.kind]: target.id, message, user, ...(about && { link: about.link }) },
       });
       setSent({ ...page, target, at: Date.now() });
-      setMessage("");
+      setMessage(about?.message ?? "");
     });
   };
   return (
-    <form class="narrow page-form" onSubmit={send}>
+    <form class="narrow page-form" ref={form} onSubmit={send}>
       <h2 class="part">Page now</h2>
+      {about && <p class="aside">The page links to this incident, and does not reassign it.</p>}
       <ErrorMessage text={errorText} />
       <p class="go lonely">
         {targets.length > 1 && (

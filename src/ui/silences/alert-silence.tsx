@@ -2,8 +2,10 @@
 
 import { useState } from "preact/hooks";
 import { formatLevelCounts } from "#api/level-counts.ts";
+import { formatList } from "#api/notification-text.ts";
 import type { Matcher } from "#api/silences.ts";
-import { isSameMatcher } from "#matchers/matcher.ts";
+import { oneOf } from "#matchers/by-id.ts";
+import { asLabelMatcher, isSameMatcher } from "#matchers/matcher.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { pluralize } from "../components/format.ts";
@@ -18,13 +20,15 @@ import { useScope } from "./use-scope.ts";
 
 interface Props {
   readonly alert: Alert;
+  /** The firing alerts of the incident, if the silence is for all of them. */
+  readonly incident: readonly Alert[];
   readonly chosen: ReadonlySet<string>;
   readonly choose: (chosen: ReadonlySet<string>) => void;
   readonly onDone: () => void;
   readonly onCancel: () => void;
 }
 
-export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
+export function AlertSilence({ alert, incident, chosen, choose, ...rest }: Props) {
   const [isSingle] = useState(chosen.has("id"));
   const { scope: ofGroup, isLoading } = useScope(alert);
   const scope = isSingle ? limitsOf(alert, ofGroup) : ofGroup;
@@ -41,7 +45,12 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
     isInScope(matcher)
       ? !dropped.has(formatMatcher(matcher))
       : own.includes(matcher) && chosen.has(matcher.name);
-  const matchers = options.filter(isChecked);
+  const rules = [...new Set(incident.map(({ rule }) => rule))];
+  // A route that does not group by rule would otherwise mute every rule of its group.
+  const spansRules = !isSingle && alert.incident.labels["alertname"] === undefined;
+  const [isOfRules, setOfRules] = useState(true);
+  const ofRules = spansRules && isOfRules ? [asLabelMatcher(oneOf("tag:alertname", rules))] : [];
+  const matchers = [...options.filter(isChecked), ...ofRules];
   const { levels, total } = useMatchCount(matchers);
   const covered = Math.max(Math.min(1, matchers.length), total);
   const firing =
@@ -54,12 +63,17 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
   const unlessWorse = matchers.some(({ isEqual, name }) => name === "level" && !isEqual)
     ? " A higher severity is not silenced."
     : "";
+  const later = !spansRules
+    ? "with these labels"
+    : isOfRules
+      ? `of ${formatList(rules)} in this group`
+      : "of any rule in this group";
   const matched =
     chosen.has("id") && covered <= 1
       ? "Matches only this alert."
       : extent
         ? `Matches ${extent.text}${ofTeam}, including later ones. Now that is ${firing}.`
-        : `Matches ${firing}. Later alerts with these labels are silenced too.`;
+        : `Matches ${firing}. Later alerts ${later} are silenced too.`;
   const covers = escapeHidden(matched + unlessWorse);
   const toggle = (matcher: Matcher): void => {
     if (isInScope(matcher)) setDropped(toggled(dropped, formatMatcher(matcher)));
@@ -83,6 +97,26 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
                 onChange={() => choose(one.names)}
               />
               <span>{one.label}</span>
+            </label>
+          ))}
+        </fieldset>
+      )}
+      {spansRules && (
+        <fieldset class="choice">
+          <legend>Mute</legend>
+          {[true, false].map((isLimited) => (
+            <label key={String(isLimited)}>
+              <input
+                type="radio"
+                name="rules"
+                checked={isLimited === isOfRules}
+                onChange={() => setOfRules(isLimited)}
+              />
+              <span>
+                {isLimited
+                  ? `only ${rules.length > 1 ? "these rules" : "this rule"}`
+                  : "every rule of this group"}
+              </span>
             </label>
           ))}
         </fieldset>

@@ -137,6 +137,7 @@ export interface SilenceFields {
   readonly length: Length;
   readonly author: string;
   readonly comment: string;
+  readonly endsWithAlerts?: boolean;
   /** The start time. Undefined to start now. */
   readonly starts: number | undefined;
 }
@@ -147,13 +148,14 @@ export function silenceCommand(
   words: SilenceFields,
   now: number,
 ): string {
-  const { length, author, comment, starts } = words;
+  const { length, author, comment, endsWithAlerts, starts } = words;
   const iso = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, "");
   const end =
     length.duration === undefined ? ["-until", iso(length.end(now))] : ["-for", length.duration];
   const flags = [
     ...(starts === undefined ? [] : ["-from", iso(starts)]),
     ...end,
+    ...(endsWithAlerts ? ["-end-with-alerts"] : []),
     ...(author === "" ? [] : ["-user", author]),
     ...(comment === "" ? [] : ["-comment", comment]),
   ];

@@ -4,16 +4,16 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import type { Silence } from "#api/silences.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { formatFutureTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
+import { type Batch, expireBatch, newBatchName } from "./batches.ts";
 import { LENGTHS, type Length } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 
 interface Props {
-  readonly silence: Silence;
+  readonly batch: Batch;
   readonly isSending: boolean;
   /** Called with true when the request starts, and with false if it fails. */
   readonly onSend: (isSent: boolean) => void;
@@ -21,8 +21,10 @@ interface Props {
   readonly onCancel: () => void;
 }
 
-export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) {
+export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
   useRestoreFocus();
+  const [silence] = batch;
+  const [name] = useState(newBatchName);
   const ends = Date.parse(silence.ends);
   const [length, setLength] = useState<Length>(LENGTHS[1]);
   const [errorText, setErrorText] = useState("");
@@ -31,19 +33,22 @@ export function Extend({ silence, isSending, onSend, onDone, onCancel }: Props) 
   const end = length.end(ends);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const { id, status, matchers, starts, author, comment } = silence;
+    const { id, status, starts, author, comment } = silence;
     onSend(true);
     try {
-      await call("POST /alerts/silences", {
-        body: {
-          matchers,
-          author,
-          comment,
-          ends: new Date(end).toISOString(),
-          ...(status === "pending" ? { starts } : {}),
-        },
-      });
-      await call("DELETE /alerts/silences/:id", { params: { id } });
+      for (const { matchers } of batch)
+        await call("POST /alerts/silences", {
+          body: {
+            matchers,
+            author,
+            comment,
+            ends: new Date(end).toISOString(),
+            ...(status === "pending" ? { starts } : {}),
+            ...(batch.length > 1 && { batch: name }),
+            ...(silence["end-with-alerts"] && { "end-with-alerts": true }),
+          },
+        });
+      await expireBatch(id);
       onDone();
     } catch (error) {
       onSend(false);

@@ -8,6 +8,7 @@ import { useOwnName, useUserName } from "../api/user.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { formatFutureTime, pluralize } from "../components/format.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
+import { newBatchName } from "./batches.ts";
 import { LENGTHS, type Length, silenceCommand } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 import { ReasonFields } from "./reason-fields.tsx";
@@ -21,6 +22,10 @@ interface Props {
   readonly covers: string;
   /** The form was opened from an alert, so the silence starts immediately. */
   readonly isOfAlert: boolean;
+  /** Whether "End with these alerts" is ticked at first. */
+  readonly endsWithAlerts?: boolean;
+  /** The matchers are not final yet. */
+  readonly isLoading?: boolean;
   readonly onDone: () => void;
   readonly onCancel: () => void;
   readonly children: ComponentChildren;
@@ -32,6 +37,9 @@ export function SilenceForm(props: Props) {
   const [length, setLength] = useState<Length>(LENGTHS[1]);
   const [starts, setStarts] = useState("");
   const [comment, setComment] = useState("");
+  const [endsWithAlerts, setEndsWithAlerts] = useState(props.endsWithAlerts === true);
+  // A retry after a failure continues the same batch.
+  const [batch] = useState(newBatchName);
   const user = useUserName();
   const { name, remember } = useOwnName();
   const [typed, setTyped] = useState(name);
@@ -44,7 +52,7 @@ export function SilenceForm(props: Props) {
   const begin = parseTimeField(starts).ms || Date.now();
   const by = user || typed.trim() || "browser";
   const later = starts === "" ? undefined : begin;
-  const words = { length, author: by, comment, starts: later };
+  const words = { length, author: by, comment, endsWithAlerts, starts: later };
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     setSending(true);
@@ -61,6 +69,8 @@ export function SilenceForm(props: Props) {
             ...(later === undefined ? {} : { starts: isoOf(later) }),
             author: by,
             comment,
+            ...(silences.length > 1 && { batch }),
+            ...(endsWithAlerts && { "end-with-alerts": true }),
           },
         });
       }
@@ -95,16 +105,24 @@ export function SilenceForm(props: Props) {
         </label>
       )}
       <Lengths legend="Duration" {...{ begin }} chosen={length} choose={setLength} />
+      <label class="end-with-alerts">
+        <input
+          type="checkbox"
+          checked={endsWithAlerts}
+          onChange={() => setEndsWithAlerts(!endsWithAlerts)}
+        />
+        End with these alerts
+      </label>
       <ReasonFields
         {...{ comment, setComment, user, typed, setTyped }}
         example="Replacing the disk"
       />
-      <Covers {...{ errorText, isEmpty, covers }} />
+      <Covers {...{ errorText, isEmpty, covers, endsWithAlerts }} />
       <div class="go">
         <button
           type="submit"
           class="primary"
-          disabled={isEmpty || isSending || length.end(begin) <= begin}
+          disabled={isEmpty || props.isLoading || isSending || length.end(begin) <= begin}
         >
           {/* The alerts that fire now say nothing about a later start. */}
           {later !== undefined && later > Date.now()
@@ -133,10 +151,11 @@ export function SilenceForm(props: Props) {
 interface CoversProps {
   readonly errorText: string;
   readonly isEmpty: boolean;
+  readonly endsWithAlerts: boolean;
   readonly covers: string;
 }
 
-function Covers({ errorText, isEmpty, covers }: CoversProps) {
+function Covers({ errorText, isEmpty, covers, endsWithAlerts }: CoversProps) {
   return (
     <p class="covers" role="status">
       {errorText !== "" ? (
@@ -146,6 +165,8 @@ function Covers({ errorText, isEmpty, covers }: CoversProps) {
       ) : (
         <>
           <b>{covers}</b> Silenced alerts are still evaluated and shown, but send no notifications.
+          {endsWithAlerts &&
+            " The silence ends earlier once its alerts have been resolved for five minutes."}
         </>
       )}
     </p>

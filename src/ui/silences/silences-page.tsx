@@ -15,7 +15,9 @@ import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { useShowsTopics } from "../layout/topic-usage.ts";
 import { TeamFilter, teamIn } from "../teams/team-filter.tsx";
+import { type Batch, batchesOf, expireBatch, mutedCount } from "./batches.ts";
 import { Extend } from "./extend.tsx";
+import { HoldingAlerts } from "./holding-alerts.tsx";
 import { ManualSilenceForm } from "./manual-silence-form.tsx";
 import { MatcherList, matcherText } from "./matcher-list.tsx";
 import { RecurringSilences } from "./recurring-silences.tsx";
@@ -64,7 +66,7 @@ export function SilencesPage({ route }: { route: Route }) {
   const [silences, plans] = [data.silences.filter(isListed), data.plans.filter(isListed)];
   const end = async (id: string): Promise<void> => {
     try {
-      await call("DELETE /alerts/silences/:id", { params: { id } });
+      await expireBatch(id);
       setErrorText("");
     } catch (error) {
       setErrorText(`Could not expire the silence: ${(error as ApiError).message}`);
@@ -116,18 +118,19 @@ export function SilencesPage({ route }: { route: Route }) {
         // Sort by the next to expire, and expired silences by the most recent.
         found.sort((a, b) => Date.parse(a.ends) - Date.parse(b.ends));
         if (status === "expired") found.reverse();
+        const batches = batchesOf(found);
         return (
           <section key={status} class={status === "expired" ? "pale" : ""}>
             <h2 class="part">
-              {title} <span class="faint">{found.length}</span>
+              {title} <span class="faint">{batches.length}</span>
             </h2>
             <ol class="lines silences">
-              {found.map((silence) => (
+              {batches.map((batch) => (
                 <SilenceLine
-                  key={silence.id}
-                  {...{ silence, refresh, now: at }}
-                  covered={muted[silence.id] ?? 0}
-                  end={() => end(silence.id)}
+                  key={batch[0].id}
+                  {...{ batch, refresh, now: at }}
+                  covered={mutedCount(batch[0].id, batch, muted)}
+                  end={() => end(batch[0].id)}
                 />
               ))}
             </ol>
@@ -142,33 +145,48 @@ export function SilencesPage({ route }: { route: Route }) {
 type Extending = "no" | "asked" | "sending" | "sent";
 
 interface LineProps {
-  readonly silence: Silence;
+  readonly batch: Batch;
   readonly covered: number;
   readonly now: number;
   readonly refresh: () => void;
   readonly end: () => void;
 }
 
-function SilenceLine({ silence, covered, now, refresh, end }: LineProps) {
+function SilenceLine({ batch, covered, now, refresh, end }: LineProps) {
+  const [silence] = batch;
   const [extending, setExtending] = useState<Extending>("no");
   const { status, matchers, author, comment } = silence;
   const [starts, ends] = [Date.parse(silence.starts), Date.parse(silence.ends)];
   const wait =
     status === "active"
-      ? `${formatDuration(ends - now)} left`
+      ? `${silence["end-with-alerts"] ? "at most " : ""}${formatDuration(ends - now)} left`
       : status === "pending"
         ? `in ${formatDuration(starts - now)}`
         : `${formatDuration(now - ends)} ago`;
   const showsTopics = useShowsTopics();
-  const name = matchers.map((one) => matcherText(one, showsTopics)).join(" ");
+  const name =
+    batch.length > 1
+      ? `${batch.length} silences of selected alerts`
+      : matchers.map((one) => matcherText(one, showsTopics)).join(" ");
+  const isSelfEnding = status === "active" && silence["end-with-alerts"] === true;
   return (
     <li>
       <div>
-        <MatcherList matchers={matchers} />
+        {batch.length === 1 ? (
+          <MatcherList matchers={matchers} />
+        ) : (
+          <details class="batch">
+            <summary>Selected alerts, in {batch.length} silences</summary>
+            {batch.map((one) => (
+              <MatcherList key={one.id} matchers={one.matchers} />
+            ))}
+          </details>
+        )}
         <p class="aside">
           <Name>{comment === "" ? `By ${author}` : `${comment}, by ${author}`}</Name>
-          {covered > 0 && ` · ${pluralize(covered, "firing alert")}`}
+          {covered > 0 && !isSelfEnding && ` · ${pluralize(covered, "firing alert")}`}
         </p>
+        {isSelfEnding && <HoldingAlerts batch={batch} />}
       </div>
       <span>
         <Time at={starts} /> – <Time at={ends} />
@@ -201,7 +219,7 @@ function SilenceLine({ silence, covered, now, refresh, end }: LineProps) {
       )}
       {(extending === "asked" || extending === "sending") && (
         <Extend
-          silence={silence}
+          batch={batch}
           isSending={extending === "sending"}
           onCancel={() => setExtending("no")}
           onSend={(isSent) => setExtending(isSent ? "sending" : "asked")}

@@ -73,7 +73,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await page.keyboard.press("Enter");
     await line.waitFor({ state: "detached" });
     const row = page.locator(".event", { hasText: "db1 is full" });
-    await row.getByText("since").waitFor();
+    await row.getByText("Acknowledged by Anna").waitFor();
     expect(await holders()).toEqual(["db1 Anna"]);
     await row.getByRole("button", { name: "Unacknowledge" }).click();
     await line.waitFor();

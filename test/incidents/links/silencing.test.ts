@@ -4,6 +4,7 @@ import { routingTree } from "#alertmanager/config/config.ts";
 import { linkTagsOf } from "#alertmanager/group-link.ts";
 import { ACK_SILENCE_MS } from "#incidents/limits.ts";
 import { silenceAlerts, silenceOptions } from "#incidents/links/silencing.ts";
+import { SeededRandom } from "#lib/random.ts";
 
 const NOW_MS = 1_000;
 const END_MS = NOW_MS + ACK_SILENCE_MS;
@@ -26,6 +27,7 @@ function servicesOf(existing, route = {}, edit = { kind: "done" }) {
   return {
     created,
     clock: { now: () => at(NOW_MS) },
+    random: new SeededRandom(1),
     routes: {
       config: routingTree([{ file: "f", text, templates: [] }]),
       routedLabels: (_, { tags }) => (tags.isUnrouted ? undefined : tags),
