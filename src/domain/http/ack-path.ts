@@ -28,6 +28,14 @@ export const STATUS_PATH = "/status";
 /** Appended for Pushover's report that an emergency notification was acknowledged. */
 export const RECEIPT_PATH = "/receipt";
 
+/** Appended to the token of a push's button, which acknowledges without opening the page. */
+export const TAP_PATH = "/tap";
+
+/** Returns that address, on the server of an acknowledgement URL. */
+export function tapAddress(ackUrl: string, token: string): string {
+  return `${ackUrl.slice(0, ackUrl.lastIndexOf(ACK_PATH))}${ACK_PATH}${token}${TAP_PATH}`;
+}
+
 /** The webhook for text messages to the Twilio number. No token is this short. */
 export const REPLY_PATH = `${ACK_PATH}twilio`;
 

@@ -2,8 +2,9 @@
 
 import { ANY_URL } from "#alert/handlers/optional-parts.ts";
 import { type Level, levelName } from "#alert/level.ts";
-import type { Message } from "#alert/message/message.ts";
+import type { Action, Message } from "#alert/message/message.ts";
 import { inherited, setting } from "#alert/options/option-schema.ts";
+import { tapAddress } from "#domain/http/ack-path.ts";
 import { fittingBody, truncate, truncateToBytes } from "#lib/formats/truncate.ts";
 import { CHART_FILE, PNG_TYPE } from "../chart/attach.ts";
 import { buttonLabel, buttonsOf, jsonBytes, PLAIN, renderText } from "../message/text.ts";
@@ -65,12 +66,16 @@ export const ntfy = defineService({
       template: true,
       expects: ANY_URL,
     }),
+    "one-tap": setting.flag(
+      "Make the Acknowledge button acknowledge the alerts of its push without opening a page. A second button opens the page. The phone must be able to reach `public-url`.",
+      { later: true },
+    ),
   },
   reachesPeople: true,
   hasAckButton: true,
   isPush: () => true,
   open: ({ http }) =>
-    http(CONTRACT, ({ values, render, event, message, chart }) => {
+    http(CONTRACT, ({ values, render, event, message, chart, delivery }) => {
       const topic = render("topic");
       if (!/^[-\w]{1,64}$/.test(topic)) {
         return rejected(
@@ -93,11 +98,12 @@ export const ntfy = defineService({
         priority,
         click: own("click") || undefined,
       };
+      const tap = values["one-tap"] ? delivery.incident?.responses()?.token : undefined;
       const actions = event.ackUrl
-        ? [{ action: "view", label: ACK_LABEL, url: event.ackUrl }]
+        ? actionsOf({ kind: "answer", name: ACK_LABEL, url: event.ackUrl }, tap)
         : undefined;
       const body = message
-        ? bodyOf(message, { topic, ...fields })
+        ? bodyOf(message, { topic, ...fields }, tap)
         : fittingBody(truncateToBytes(event.message, MESSAGE_MAX), BODY_MAX, (text) =>
             jsonBody({ topic, message: text, ...fields, actions }),
           );
@@ -119,15 +125,31 @@ function uploadUrl(server: string, json: string): string {
   return `${joinUrl(server, topic)}?${query}`;
 }
 
+/** `tap` is the token of a one-tap acknowledgement. ntfy clears the push only if that succeeds. */
+function actionsOf(button: Action, tap: string | undefined): readonly object[] {
+  const { kind, url } = button;
+  if (kind !== "answer" || tap === undefined)
+    return [{ action: "view", label: buttonLabel(button), url }];
+  return [
+    { action: "http", label: ACK_LABEL, url: tapAddress(url, tap), method: "POST", clear: true },
+    { action: "view", label: "Open", url },
+  ];
+}
+
 /** Tapping the notification opens the incident's page, unless `click` is set. */
-function bodyOf(message: Message, fields: Readonly<Record<string, unknown>>): string {
+function bodyOf(
+  message: Message,
+  fields: Readonly<Record<string, unknown>>,
+  tap: string | undefined,
+): string {
   const possible = buttonsOf(message);
-  const buttons = possible.slice(0, ACTIONS_MAX);
+  const hasTap = tap !== undefined && possible.some(({ kind }) => kind === "answer");
+  const buttons = possible.slice(0, hasTap ? ACTIONS_MAX - 1 : ACTIONS_MAX);
   const tapped = fields["click"] ? [] : possible.filter(({ kind }) => kind === "page");
   const envelope = {
     ...fields,
     click: fields["click"] ?? tapped[0]?.url,
-    actions: buttons.map((one) => ({ action: "view", label: buttonLabel(one), url: one.url })),
+    actions: buttons.flatMap((one) => actionsOf(one, tap)),
     message: "",
   };
   const max = Math.min(MESSAGE_MAX, BODY_MAX - Buffer.byteLength(jsonBody(envelope)));

@@ -7,6 +7,7 @@
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { KEY_SEPARATOR } from "#auth/ack-links.ts";
 import {
   ACK_PATH,
   CALENDAR_PATH,
@@ -14,6 +15,7 @@ import {
   RECEIPT_PATH,
   REPLY_PATH,
   STATUS_PATH,
+  TAP_PATH,
 } from "#domain/http/ack-path.ts";
 import {
   type FiringAlert,
@@ -39,6 +41,7 @@ import { acknowledgeClaim, type CallbackRequest, readCallbackForm } from "./call
 import { SCRIPT, STYLE } from "./html.ts";
 import { calendarResponse } from "./ical-route.ts";
 import { renderPeoplePage } from "./people-pages.ts";
+import { handleTap } from "./tap-route.ts";
 import { InvalidTokenLimiter } from "./token-rate-limit.ts";
 import { handleReply, handleStatus, handleVoiceKey } from "./twilio-routes.ts";
 
@@ -77,10 +80,11 @@ export function createAckHandler(services: Uses): AckRouteHandler {
     if (method === "POST" && path === REPLY_PATH) return handleReply({ request, path }, audited());
     const [suffix = "", callback] =
       CALLBACKS.find(([end]) => method === "POST" && path.endsWith(end)) ?? [];
-    const claim = await openToken(
-      path.slice(ACK_PATH.length, path.length - suffix.length),
-      services,
-    );
+    const isTap = method === "POST" && path.endsWith(TAP_PATH);
+    const token = path.slice(ACK_PATH.length, path.length - (isTap ? TAP_PATH : suffix).length);
+    const claim = await openToken(isTap ? (token.split(KEY_SEPARATOR)[0] ?? "") : token, services);
+    if (claim !== undefined && isTap)
+      return handleTap(token, { person: claim.person, source }, services);
     if (claim !== undefined) {
       const own = audited(claim.person);
       return callback?.({ request, path }, claim, own) ?? respondToClaim(request, claim, own);
