@@ -18,8 +18,6 @@ import { SignIn } from "./layout/sign-in.tsx";
 import { OnCallPage } from "./oncall/oncall-page.tsx";
 
 import { SilencesPage } from "./silences/silences-page.tsx";
-import { TaskPage } from "./tasks/task-page.tsx";
-import { TasksPage } from "./tasks/tasks-page.tsx";
 
 const USER_MS = 60_000;
 
@@ -30,6 +28,8 @@ const LET_IN = "kapacitor-let-in";
 const loadEditor = async () => (await import("./editor/editor-page.tsx")).EditorPage;
 /** Loaded lazily, because they are not needed to respond to an alert. */
 const loadHandlers = async () => (await import("./handlers/handlers-page.tsx")).HandlersPage;
+const loadTasks = async () => (await import("./tasks/tasks-page.tsx")).TasksPage;
+const loadTask = async () => (await import("./tasks/task-page.tsx")).TaskPage;
 const loadCheckIns = async () => (await import("./check-ins/check-ins-page.tsx")).CheckInsPage;
 const loadLog = async () => (await import("./log/log-page.tsx")).LogPage;
 const loadHistory = async () => (await import("./history/history-page.tsx")).HistoryPage;
@@ -113,7 +113,7 @@ function pageOf(route: Route) {
     case "silences":
       return <SilencesPage key={route.query.get("new")} route={route} />;
     case "tasks":
-      return <TasksPage route={route} />;
+      return <LazyPage key="tasks" load={loadTasks} route={route} />;
     case "handlers":
       return (
         <WithNight what="handlers">
@@ -152,7 +152,7 @@ function pageOf(route: Route) {
         </WithNight>
       );
     case "task":
-      return <TaskPage route={route} />;
+      return <LazyPage key="task" load={loadTask} route={route} />;
     default:
       return (
         <p class="none page">

@@ -113,6 +113,10 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
     await outage.getByRole("button", { name: "Show 9 alerts" }).click();
     await outage.getByRole("button", { name: "Silence", exact: true }).click();
     await outage.getByRole("button", { name: "Silence 9 alerts" }).waitFor();
+    expect(await outage.locator("code").textContent()).toEndWith(
+      "topic=prometheus tag:dc=eu 'alertname=~HostDown|SwitchDown'",
+    );
+    await outage.getByLabel("every rule of this group").check();
     expect(await outage.locator("code").textContent()).toEndWith("topic=prometheus tag:dc=eu");
     await page.getByLabel("Group by another label").selectOption("instance");
     await page.getByRole("heading", { name: "sw1" }).waitFor();
