@@ -3,31 +3,27 @@
 import { Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { IncidentList, useOpenIncidents } from "./open-incidents.tsx";
-import type { Schedule } from "./schedule.ts";
 
-interface Props {
-  readonly rota: Schedule;
-  /** The ID of the current user's person. */
-  readonly self: string | undefined;
-  readonly zone: string;
-}
-
-/** Without open incidents, only the people who are on call now and next see it. */
-export function Handoff({ rota: { id, next, now }, self, zone }: Props) {
-  const incidents = useOpenIncidents({ rota: id, zone, handoff: true });
-  const isOwn = self !== undefined && (self === now.who || self === next?.who);
-  if (incidents === undefined || (incidents.length === 0 && !isOwn)) return null;
+export function Handoff({ rota, zone }: { rota: string; zone: string }) {
+  const incidents = useOpenIncidents({ rota, zone, handoff: true }) ?? [];
+  if (incidents.length === 0) return null;
   return (
     <section class="handoff open-incidents">
       <p>
         <b>
-          {incidents.length === 0 ? "No open" : "Open"} critical incidents of <Name>{id}</Name>
+          Open critical incidents of <Name>{rota}</Name>
         </b>{" "}
-        <a class="link" href={linkTo("morning", { rota: id, past: "shift" })}>
-          Report of the last shift
-        </a>
+        <LastShiftLink rota={rota} />
       </p>
       <IncidentList incidents={incidents} />
     </section>
+  );
+}
+
+export function LastShiftLink({ rota }: { rota: string }) {
+  return (
+    <a class="link" href={linkTo("morning", { rota, past: "shift" })}>
+      Report of the last shift
+    </a>
   );
 }

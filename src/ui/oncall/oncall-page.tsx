@@ -23,7 +23,7 @@ import {
   lanesOf,
   WEEKS,
 } from "./calendar.ts";
-import { Handoff } from "./handoff.tsx";
+import { Handoff, LastShiftLink } from "./handoff.tsx";
 import { Legend } from "./legend.tsx";
 import { PageAnyone } from "./page-form.tsx";
 import { People } from "./people.tsx";
@@ -189,7 +189,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
         </Permitted>
         {listed.map((rota) => (
-          <Handoff key={rota.id} rota={rota} self={self.person?.id} zone={calendar.zone} />
+          <Handoff key={rota.id} rota={rota.id} zone={calendar.zone} />
         ))}
         <Problems
           {...{ problems, people }}
@@ -283,7 +283,7 @@ function OwnShifts({ self, data, calendar, canEdit }: OwnShiftsProps) {
         : `Your ${isCurrent ? "next shift" : "first shift in these weeks"}: ${soon.in}, ${longTime(calendar.zone, soon.from)}.`;
   return (
     <p class="aside">
-      {escapeHidden(words)}{" "}
+      {escapeHidden(words)} {now[0] && <LastShiftLink rota={now[0].id} />}{" "}
       {self.setName !== undefined && (
         <button type="button" class="link" onClick={() => self.setName?.("")}>
           Not {escapeHidden(person.name)}?

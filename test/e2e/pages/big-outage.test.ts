@@ -270,7 +270,7 @@ describe.skipIf(browserMissing() !== undefined)("a big outage", () => {
     );
     await shows("Anna Weber: A spare switch is on its way");
     await look("6-handoff");
-    await page.getByRole("link", { name: "Report of the last shift" }).click();
+    await page.locator(".handoff").getByRole("link", { name: "Report of the last shift" }).click();
     expect(await page.getByLabel("last shift").isChecked()).toBe(true);
   });
 

@@ -61,7 +61,8 @@ export function readReport(body) {
 }
 
 function readText(whole) {
-  const text = whole.replace(/http\S+/g, "");
+  // The list in a shift reminder pages nobody. `handoff.test.ts` checks it.
+  const text = whole.replace(/http\S+/g, "").replace(/Open critical incidents:.*/s, "");
   const [title, ...rest] = text.split("\n");
   const lines = rest.filter((line) => /is \d+|failed with/.test(line));
   const statusOf = (line) => /^(Resolved|Acknowledged|New|Escalated|Changed)\b/.exec(line)?.[1];
