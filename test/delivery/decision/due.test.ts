@@ -103,7 +103,7 @@ const CLAIMS = {
 const isNotified = (s) => s.sent !== OK && !s.isUnsure && !s.isRestarted;
 
 const PROPERTIES: Readonly<Record<string, Property>> = {
-  "a receiver that was notified waits only for a known time": {
+  "a decision to wait after a notification always has a deadline": {
     when: (_, d) => d.action === "wait" && d.reason === "notified",
     holds: (_, d) => untilOf(d) !== undefined,
   },
@@ -111,7 +111,7 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
     when: () => true,
     holds: (s, d) => CLAIMS[d.reason]?.(s),
   },
-  "a group whose last message is wrong is corrected through an alert that it knows": {
+  "an outdated group message is corrected by resending an alert that the receiver already has": {
     when: (s) => s.isGroupStale && s.pending === "no" && s.matches && isUnmuted(s),
     holds: (s, d) =>
       isSend(d) || (s.escalates && (s.isAcknowledged || (s.level > OK && s.sent === OK))),
@@ -146,7 +146,7 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
     when: (s, d) => !s.escalates && !s.isAcknowledged && isSend(d),
     holds: (s) => isSend(dueIf(s, "isAcknowledged", true)),
   },
-  "an ended acknowledgement pages again, although `changed()` rejects the unchanged alert": {
+  "an alert pages again when its acknowledgement ends, although `changed()` rejects it": {
     when: (s) => s.reopenAtMs <= NOW && s.sent === s.level && s.pending === "no" && isUnmuted(s),
     holds: (_, d) => pages(d),
   },
@@ -172,7 +172,7 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
       isOrdinary(s) && s.escalates && s.level !== OK && s.sent === OK && s.escalateAtMs > NOW,
     holds: (s, d) => !pages(d) || s.isBackForAssignee || s.isGroupStale,
   },
-  "an escalation whose delay is over begins unless something holds it back": {
+  "an escalation begins after its delay, unless the alert is muted or acknowledged": {
     when: (s) => s.escalateAtMs <= NOW && s.sent === OK && s.matches && isUnmuted(s),
     holds: (s, d) => pages(d) || s.isAcknowledged,
   },
@@ -227,11 +227,11 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
     when: (_, d) => untilOf(d) !== undefined,
     holds: (_, d) => Number.isFinite(untilOf(d)) && (untilOf(d) ?? 0) > NOW,
   },
-  "time alone makes nothing due before the wake-up that was asked for": {
+  "nothing becomes due before the requested wake-up time if only time passes": {
     when: (_, d) => !isSend(d),
     holds: (s, d) => !isSend(dueIf(s, "nowMs", (untilOf(d) ?? 10 * FUTURE) - 1)),
   },
-  "sending what is due comes to rest, and repeats nothing": {
+  "sending the due notifications terminates, and sends none of them twice": {
     when: (_, d) => isSend(d),
     holds: comesToRest,
   },
@@ -329,7 +329,7 @@ for (const { title, cases, counterexample } of results) {
   });
 }
 
-test("a former receiver gets a recovery unless it has one, is silenced or shares the incident", () => {
+test("a former receiver gets a recovery, unless it is up to date, the alert is silenced or the incident is shared", () => {
   const reasonOf = (s: Partial<Situation>): string =>
     due({ isFormer: true, isUnsure: true, level: CRITICAL, ...s } as Situation).reason;
   expect(reasonOf({ isInhibited: true, isAcknowledged: true })).toBe("former-receiver");

@@ -45,8 +45,8 @@ function begin(match = "", kept: Kept = {}, group?: object) {
   return { ...made, fake, raise, pass, told, reminders };
 }
 
-describe("a receiver that forgets", () => {
-  test("gets a firing alert periodically until it resolves, with its last notification", async () => {
+describe("a receiver that expires alerts", () => {
+  test("gets a firing alert periodically until it resolves, along with the level that was last sent", async () => {
     const { raise, pass, told, reminders } = begin();
     await raise(WARNING);
     expect(told()).toEqual([[WARNING, OK]]);
@@ -90,7 +90,7 @@ describe("a receiver that forgets", () => {
     expect(told().length).toBe(5);
   });
 
-  test("is reminded after a restart, also when it was away", async () => {
+  test("gets refreshes after a restart, even if it rejects the first one", async () => {
     const before = begin();
     await before.raise(CRITICAL);
     await before.pass(1);
@@ -111,7 +111,7 @@ describe("a receiver that forgets", () => {
   test.each<[string, Level]>([
     ["level() >= WARNING", OK],
     ["level() == CRITICAL", WARNING],
-  ])("%s: it is not reminded of what is not so any more", async (match, level) => {
+  ])("with the match %s, gets no refresh once the alert stops matching", async (match, level) => {
     const { raise, pass, told } = begin(match);
     await raise(CRITICAL);
     await raise(level);
@@ -119,7 +119,7 @@ describe("a receiver that forgets", () => {
     expect(told()).toEqual([[CRITICAL, OK]]);
   });
 
-  test("gets nothing more when the topic or the handler is gone", async () => {
+  test("gets no more refreshes after the topic or the handler is deleted", async () => {
     for (const end of ["topic", "handler"]) {
       const { raise, pass, told, service, reminders } = begin();
       await raise(CRITICAL);
@@ -131,14 +131,14 @@ describe("a receiver that forgets", () => {
     }
   });
 
-  test("is not reminded of messages that name many", async () => {
+  test("gets no refresh of grouped notifications", async () => {
     const { raise, pass, told } = begin("", {}, { wait: "1s" });
     await raise(CRITICAL);
     await pass(200);
     expect(told().length).toBe(1);
   });
 
-  test("that an earlier release notified gets the recovery, but not of alerts that it never matched", async () => {
+  test("gets the recovery of an alert that an earlier release sent, which counts as sent only if it matched", async () => {
     for (const match of ["", "level() != WARNING"]) {
       const before = begin(match);
       await before.raise(WARNING);
@@ -151,7 +151,7 @@ describe("a receiver that forgets", () => {
   });
 });
 
-test("a kind that is notified once gets no refresh", async () => {
+test("a handler kind whose receiver does not expire alerts gets no refresh", async () => {
   const fake = new FakeKind();
   const { service, ownership, clock } = bench([fake.kind()]);
   service.handlers.set(spec());

@@ -11,23 +11,26 @@ const KEEP = [
 ];
 
 describe("an owner that takes over sends every event", () => {
-  test.each(KEEP)("although only it had a silence (keep: %s)", async (_, handlers) => {
-    const { cluster, first, second, third } = await SmallCluster.start({ handlers });
-    cluster.respond = ({ member }) => (member === first ? hang() : SENT);
-    cluster.silence(100, [second, third]);
-    for (const level of [CRITICAL, OK, WARNING]) await cluster.raise(level);
-    expect(cluster.members.map(({ pending }) => pending)).toEqual([3, 3, 3]);
-    await cluster.pass(100);
-    await first.kill();
-    await cluster.pass(2 * DELAY_MS);
-    expect([cluster.sent(first), cluster.sent(second), cluster.sent(third)]).toEqual([
-      [0],
-      [0, 1, 2],
-      [],
-    ]);
-  });
+  test.each(KEEP)(
+    "even if only the backup owners had a silence (keep: %s)",
+    async (_, handlers) => {
+      const { cluster, first, second, third } = await SmallCluster.start({ handlers });
+      cluster.respond = ({ member }) => (member === first ? hang() : SENT);
+      cluster.silence(100, [second, third]);
+      for (const level of [CRITICAL, OK, WARNING]) await cluster.raise(level);
+      expect(cluster.members.map(({ pending }) => pending)).toEqual([3, 3, 3]);
+      await cluster.pass(100);
+      await first.kill();
+      await cluster.pass(2 * DELAY_MS);
+      expect([cluster.sent(first), cluster.sent(second), cluster.sent(third)]).toEqual([
+        [0],
+        [0, 1, 2],
+        [],
+      ]);
+    },
+  );
 
-  test("that was queued behind the first owner's request for a deferred one", async () => {
+  test("that was queued while the first owner was sending a deferred event", async () => {
     const { cluster, first, second } = await SmallCluster.start({ size: 2 });
     cluster.respond = ({ member }) => (member === first ? hang() : SENT);
     cluster.silence(100);
@@ -42,7 +45,7 @@ describe("an owner that takes over sends every event", () => {
 });
 
 describe.each(KEEP)(
-  "with keep: %s, the first owner defers a silenced event for all",
+  "with keep: %s, the first owner defers a silenced event for all owners",
   (_, handlers) => {
     test.each([
       ["all owners have", 3],
@@ -69,7 +72,7 @@ describe.each(KEEP)(
 );
 
 describe("a single member", () => {
-  test("sends the events of a silence that ends before their turn", async () => {
+  test("sends queued events whose silence ends before they reach the front of the queue", async () => {
     const { cluster } = await SmallCluster.start({ size: 1 });
     cluster.respond = () => cluster.slowly(500);
     await cluster.raise(CRITICAL);
@@ -91,7 +94,7 @@ describe("a single member", () => {
     expect(cluster.sent()).toEqual([0, 0, 2]);
   });
 
-  test("does not send an event in its own turn after a retry has sent it", async () => {
+  test("does not send a queued event again after a retry has sent it", async () => {
     const { cluster } = await SmallCluster.start({ size: 1 });
     const responses = [FAILED, { kind: "slower", error: "429", afterMs: 3_000 }];
     cluster.respond = () => responses.shift() ?? SENT;
@@ -106,7 +109,7 @@ describe("a single member", () => {
   });
 });
 
-test("a member that returns does not send stored events that the others have replaced", async () => {
+test("a restarted member does not send stored events that newer events have superseded", async () => {
   const { cluster, first } = await SmallCluster.start();
   await cluster.raise(CRITICAL);
   cluster.respond = hang;
@@ -122,7 +125,7 @@ test("a member that returns does not send stored events that the others have rep
   expect(cluster.sent()).toEqual([0, 1, 3]);
 });
 
-test("an owner defers an event that the first owner has already settled without sending", async () => {
+test("a backup owner defers an event that the first owner finished without sending it", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await second.kill();
   cluster.silence(2 * DELAY_MS);
@@ -136,7 +139,7 @@ test("an owner defers an event that the first owner has already settled without 
   expect([cluster.sent(first), cluster.sent(second)]).toEqual([[], [0]]);
 });
 
-describe("changed() does not send a repeat that matches only in place of a deferred event", () => {
+describe("changed() does not send a repeated event while the deferred change is still pending", () => {
   const handlers = [{ id: "h", match: "changed() == TRUE" }];
 
   test("behind a backlog", async () => {
@@ -150,7 +153,7 @@ describe("changed() does not send a repeat that matches only in place of a defer
     expect(cluster.sent()).toEqual([0, 1]);
   });
 
-  test("on a later owner, while the first one sends the deferred event", async () => {
+  test("on a backup owner, while the first owner sends the deferred event", async () => {
     const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
     cluster.silence(100);
     await cluster.raise(CRITICAL);

@@ -22,7 +22,7 @@ async function refused() {
   };
 }
 
-test("another owner sends the recovery, which ends the failure", async () => {
+test("a handler's failure is cleared when another owner sends the recovery", async () => {
   const { service, reasons } = await refused();
   expect(reasons()).toEqual(["no_team"]);
   const recovery = event({ level: 0, time: { ms: 2_000_000, ns: 0 } });
@@ -33,7 +33,7 @@ test("another owner sends the recovery, which ends the failure", async () => {
   expect(service.reports.handlerHealth()).toMatchObject([{ health: "unused", reason: "" }]);
 });
 
-test("other members have become the topic's owners: this one says nothing of its receiver", async () => {
+test("a member stops reporting a handler's failure when it no longer owns the topic", async () => {
   const { move, reasons } = await refused();
   expect(reasons()).toEqual(["no_team"]);
   move();

@@ -84,7 +84,7 @@ describe("after", () => {
     expect(kept.database.rows.size).toBe(0);
   });
 
-  test("the time counts from the beginning of the incident, across levels and a short recovery", async () => {
+  test("the delay counts from the start of the incident, across level changes and a short recovery", async () => {
     const { raise, pass, told } = begin({ after: "15m", match: "level() == CRITICAL" });
     await raise(WARNING);
     await pass(10 * MINUTE);
@@ -121,7 +121,7 @@ describe("after", () => {
     ["a recovery", OK],
     ["a lower level", WARNING],
   ])(
-    "an alert is not forgotten when %s of before is taken up after a restart",
+    "a firing alert still escalates when an earlier event with %s is resumed after a restart",
     async (_, level) => {
       const first = begin({ after: "15m" });
       await first.raise(CRITICAL);
@@ -215,20 +215,23 @@ describe("after", () => {
     ["no recovery if it was acknowledged in time", 90, 30, []],
     ["a recovery if the former owner may have sent it", 90, undefined, [OK]],
     ["a recovery if it was acknowledged too late", 90, 80, [OK]],
-  ])("an alert that is taken over gets %s", async (_, takeoverAt, ackAt, expected) => {
-    const { clock, pass, raise, service, take, told } = begin({ after: "1m" });
-    const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
-    await pass(takeoverAt);
-    if (ackAt !== undefined) {
-      const at = { ms: raised.time.ms + ackAt * 1_000, ns: 0 };
-      take({ seen: raised.time, level: CRITICAL, at });
-    }
-    service.sink.takenOver(raised);
-    service.sink.accept(raised, "data time");
-    await raise(OK);
-    await pass(MINUTE);
-    expect(told()).toEqual(expected);
-  });
+  ])(
+    "after a takeover by another owner, an alert gets %s",
+    async (_, takeoverAt, ackAt, expected) => {
+      const { clock, pass, raise, service, take, told } = begin({ after: "1m" });
+      const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
+      await pass(takeoverAt);
+      if (ackAt !== undefined) {
+        const at = { ms: raised.time.ms + ackAt * 1_000, ns: 0 };
+        take({ seen: raised.time, level: CRITICAL, at });
+      }
+      service.sink.takenOver(raised);
+      service.sink.accept(raised, "data time");
+      await raise(OK);
+      await pass(MINUTE);
+      expect(told()).toEqual(expected);
+    },
+  );
 
   test("the delay keeps running across a restart", async () => {
     const first = begin({ after: "15m" });
@@ -277,7 +280,7 @@ describe("repeat", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("an owner that missed the recovery learns of it from the late notification, and repeats nothing", async () => {
+  test("an owner that missed a recovery learns of it from the resend, and stops repeating the alert", async () => {
     const { clock, pass, raise, service, told } = begin({ repeat: "1m" });
     await raise(CRITICAL);
     expect(told()).toEqual([CRITICAL]);
@@ -293,7 +296,7 @@ describe("repeat", () => {
     expect(service.topics.event("t", "i")).toMatchObject({ level: OK, time: dataTime });
   });
 
-  test("the recovery follows an alert that was sent after another owner had seen it resolve", async () => {
+  test("a recovery is sent if another owner saw the alert resolve while its notification was in flight", async () => {
     const { clock, fake, ownership, pass, raise, service, told } = begin({ repeat: "1h" });
     ownership.isShared = () => true;
     const answer = Promise.withResolvers<Outcome>();
@@ -417,7 +420,7 @@ describe("a silence", () => {
     };
   };
 
-  test("loses no alert of a handler without escalation while another handler's delay runs", async () => {
+  test("delays an alert for a handler without escalation, and does not lose it while another handler escalates", async () => {
     const { raise, pass, told, service, clock } = begin({});
     service.handlers.set(spec({ id: "second", after: "15m" }));
     await raise(CRITICAL, "other");
@@ -444,7 +447,7 @@ describe("a silence", () => {
   });
 });
 
-test("a handler that loses its escalation gets the waiting alert at once, and its recovery", async () => {
+test("when a handler's escalation is removed, it sends the pending alert at once, and later its recovery", async () => {
   const { raise, pass, told, service } = begin({ after: "1h" });
   await raise(CRITICAL);
   await pass(MINUTE);
@@ -474,7 +477,7 @@ describe("a process that did not run for an hour", () => {
     clock.now = () => ({ ...now(), ms: now().ms + 60 * MINUTE * 1000 });
   };
 
-  test("first learns which alerts have resolved, and then notifies of the others", async () => {
+  test("first learns which alerts have resolved, and then sends those that still fire", async () => {
     const { raise, pass, told, clock } = begin({ after: "15m" });
     await raise(CRITICAL, "over");
     await raise(WARNING, "open");
@@ -487,7 +490,7 @@ describe("a process that did not run for an hour", () => {
     expect(told()).toEqual([WARNING]);
   });
 
-  test("notifies of a new alert in time", async () => {
+  test("sends a new alert on time", async () => {
     const { raise, pass, told } = begin({ after: "2s" });
     await pass(60 * MINUTE);
     await raise(CRITICAL);
@@ -516,7 +519,7 @@ describe("a wall clock that is set back by an hour", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("hides no alert that returns with a time before that of the last one sent", async () => {
+  test("does not hide an alert that fires again with a timestamp before that of the last notification", async () => {
     const { raise, pass, told, clock } = begin({ after: "1m" });
     await raise(CRITICAL);
     await pass(2 * MINUTE);

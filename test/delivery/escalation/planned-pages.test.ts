@@ -67,7 +67,7 @@ function playLane(lane, startMs, waitMs) {
   return { isReached: waitedMs > 0, endMs: startMs + lostMs + (waitedMs && (waitMs ?? waitedMs)) };
 }
 
-test("in any policy, each working method is due when those before it have had their wait", () => {
+test("in any policy, each working contact method is due when the waits of the earlier ones have passed", () => {
   const property = fc.property(fc.array(stageArb, { minLength: 2, maxLength: 4 }), (drawn) => {
     const stages = structuredClone(drawn);
     const all = [];
@@ -132,7 +132,7 @@ test.each([
   expect(planSteps([..."abcd"].map(person), facts).map(({ atMs }) => atMs)).toEqual(times);
 });
 
-test("a page outside of the steps counts only for its person's first step", () => {
+test("a page that belongs to no step counts only for the first step of that person", () => {
   expect(planSteps([..."aba"].map(person), { a: sent(10) }).map(({ isSent }) => isSent)).toEqual([
     true,
     false,
@@ -140,7 +140,7 @@ test("a page outside of the steps counts only for its person's first step", () =
   ]);
 });
 
-test("each page has its reason", () => {
+test("each planned page states why it is sent", () => {
   const methods = [0, 0, 0, 0, 5].map((afterMs, i) => ({ handler: `m${i}`, afterMs }));
   methods[0].levels = [];
   const pages = planSteps([{ nextMs: 100, methods }, person("b")], {

@@ -24,7 +24,7 @@ test.each([-30, 0, 30])("the paged person gets the recovery with %i s of clock s
   expect(pages.map(({ event }) => event.level)).toEqual([CRITICAL, OK]);
 });
 
-test("a takeover sends no recovery to the next person, whose turn is a minute away", () => {
+test("after a takeover, the next person gets no recovery if their page was not due yet", () => {
   const site = new RoutedCluster(3, "route: {receiver: none}\nreceivers: [{name: none}]", 1, 1);
   site.rota(["anna", "ben"]);
   const options = { rota: "ops", next: "1m" };

@@ -16,7 +16,7 @@ test.each([
   ["a handler with an unordered point", "hook", { dataTime: time(5) }, 0],
   ["a long missed incident", "hook", { caughtUpFor: "people", lastedMs: 600_000 }, -500],
   ["a short missed incident", "hook", { caughtUpFor: "people", lastedMs: 599_000 }, 100],
-])("the timer of %s begins at the right time", (_, id, more, second) => {
+])("the escalation timer of %s starts at the right time", (_, id, more, second) => {
   const a = new PagedAlert();
   Object.assign(a, { now: 100, state: { incident: { since: time(0) } } });
   timers.startEscalation(a.context, a[id], eventAt(100, more));
@@ -29,12 +29,15 @@ test.each([
   ["a relapse at a rota", "anna", { since: time(0), relapse: time(50) }, {}, true],
   ["a relapse at a handler", "hook", { since: time(0), relapse: time(50) }, {}, false],
   ["the end of a hold", "hook", { since: time(0) }, { expiry: { isAfterHold: true } }, true],
-])("an earlier page counts only if it should, after %s", (_, id, incident, more, isRestarted) => {
-  const a = new PagedAlert();
-  a.page(a[id], 0).state = { incident };
-  timers.startEscalation(a.context, a[id], eventAt(100, more));
-  expect(a[id].escalation.isRestarted).toBe(isRestarted);
-});
+])(
+  "an escalation restarts or continues as expected after %s",
+  (_, id, incident, more, isRestarted) => {
+    const a = new PagedAlert();
+    a.page(a[id], 0).state = { incident };
+    timers.startEscalation(a.context, a[id], eventAt(100, more));
+    expect(a[id].escalation.isRestarted).toBe(isRestarted);
+  },
+);
 
 test.each([
   [{}, {}, true],
@@ -42,12 +45,15 @@ test.each([
   [{ isOverdue: true, dataTime: time(5) }, {}, false],
   [{ caughtUpFor: "people" }, { receiver: MOVED }, true],
   [{ caughtUpFor: "people" }, { level: CRITICAL }, true],
-])("an alert that returns as %j after %j continues its escalation: %p", (more, sent, keeps) => {
-  const a = new PagedAlert();
-  a.page(a.anna, 0, { level: OK, ...sent });
-  timers.startEscalation(a.context, a.anna, eventAt(100, more));
-  expect([a.anna.sent.atMs, a.anna.sent.page !== undefined]).toEqual([ms(0), keeps]);
-});
+])(
+  "an alert that fires again with %j, after a notification with %j, continues its escalation: %p",
+  (more, sent, keeps) => {
+    const a = new PagedAlert();
+    a.page(a.anna, 0, { level: OK, ...sent });
+    timers.startEscalation(a.context, a.anna, eventAt(100, more));
+    expect([a.anna.sent.atMs, a.anna.sent.page !== undefined]).toEqual([ms(0), keeps]);
+  },
+);
 
 test.each([
   ["an open alert", () => {}, 0, true],
@@ -72,17 +78,20 @@ test.each([
     false,
   ],
   ["a later event", (a) => Object.assign(a.state.incident, { relapse: time(401) }), 0, false],
-])("the relapse of %s sets the right timer", (_, change, second, isRestarted) => {
-  const a = new PagedAlert();
-  a.page(a.anna, 0).page(a.hook, 400).state.incident = { since: time(0), relapse: time(400) };
-  change(a);
-  for (const record of [a.anna, a.hook]) timers.followRelapse(a.context, record, eventAt(400));
-  expect([since(a.anna), a.anna.escalation.isRestarted, since(a.hook)]).toEqual([
-    second,
-    isRestarted,
-    0,
-  ]);
-});
+])(
+  "the escalation timer is set correctly after the relapse of %s",
+  (_, change, second, isRestarted) => {
+    const a = new PagedAlert();
+    a.page(a.anna, 0).page(a.hook, 400).state.incident = { since: time(0), relapse: time(400) };
+    change(a);
+    for (const record of [a.anna, a.hook]) timers.followRelapse(a.context, record, eventAt(400));
+    expect([since(a.anna), a.anna.escalation.isRestarted, since(a.hook)]).toEqual([
+      second,
+      isRestarted,
+      0,
+    ]);
+  },
+);
 
 test("a new handler continues the oldest escalation timer of its rota, or of a removed rota", () => {
   const a = new PagedAlert();
@@ -101,7 +110,7 @@ test("a new handler continues the oldest escalation timer of its rota, or of a r
   expect(taken(a.anna)).toBe(Infinity);
 });
 
-test("a rising level restarts the timers of those who lack it, and the assignee's at once", () => {
+test("a higher level restarts the timers of those who were not notified of it, and pages the assignee at once", () => {
   const a = new PagedAlert();
   a.page(a.chris, 100, { time: time(100) }).zoe.log.records.clear();
   timers.restartEscalations(a.context, eventAt(100), "ben");
@@ -137,7 +146,7 @@ test.each([
   },
 );
 
-test("a page counts as queued from its first decision to send, until another decision", () => {
+test("a page counts as queued from the first decision to send it until a decision to wait", () => {
   const a = new PagedAlert();
   a.ben.log.handler.groups = { sendsAtMs: (_, dueMs) => dueMs + 5_000 };
   const decide = (now, decision) =>
@@ -161,13 +170,16 @@ test.each([
   [{ who: "anna", seen: time(90) }, {}, []],
   [{ who: "anna" }, { since: time(70) }, []],
   [{ who: "anna" }, { back: undefined }, []],
-])("after the acknowledgement %j, a return with %j is for %j", (ack, incident, expected) => {
-  const a = new PagedAlert();
-  for (const id of ["anna", "ben", "hook"]) a.page(a[id], 60, { level: OK, time: time(60) });
-  a.page(a.chris, 60).state.incident = { since: time(0), back: time(90), ...incident };
-  const isBack = (id) => returnNoticeOf(a.context, a[id], { seen: time(0), ...ack }).isDue;
-  expect(a.logs.map(({ id }) => id).filter(isBack)).toEqual(expected);
-});
+])(
+  "after the acknowledgement %j, an alert that fires again with %j notifies %j",
+  (ack, incident, expected) => {
+    const a = new PagedAlert();
+    for (const id of ["anna", "ben", "hook"]) a.page(a[id], 60, { level: OK, time: time(60) });
+    a.page(a.chris, 60).state.incident = { since: time(0), back: time(90), ...incident };
+    const isBack = (id) => returnNoticeOf(a.context, a[id], { seen: time(0), ...ack }).isDue;
+    expect(a.logs.map(({ id }) => id).filter(isBack)).toEqual(expected);
+  },
+);
 
 test.each([
   [98, 0, false, [0, 100, 200]],
@@ -231,7 +243,7 @@ test.each([
     [0, 0],
   ],
 ])(
-  "an incident that continues in a gap gets the right head start if %s",
+  "an incident that continued during an outage gets the right escalation head start if %s",
   (_, lasted, change, seconds) => {
     const a = new PagedAlert();
     a.anna.log.handler.escalation.afterMs = () => 600_000;
@@ -248,12 +260,15 @@ test.each([
   [100, 0],
   [300, -200],
   [900, -500],
-])("an alert that has fired for %i s at second 100 counts from second %i", (lasted, second) => {
-  const a = Object.assign(new PagedAlert(), { now: 100 });
-  const moved = [a.hook, a.plain].map((one) => advanceEscalation(a.context, one, lasted * 1000));
-  expect([moved, since(a.hook), a.saved]).toEqual([
-    [second < 0, false],
-    second,
-    second < 0 ? ["hook soon"] : [],
-  ]);
-});
+])(
+  "an alert that has fired for %i s at second 100 escalates as if it began at second %i",
+  (lasted, second) => {
+    const a = Object.assign(new PagedAlert(), { now: 100 });
+    const moved = [a.hook, a.plain].map((one) => advanceEscalation(a.context, one, lasted * 1000));
+    expect([moved, since(a.hook), a.saved]).toEqual([
+      [second < 0, false],
+      second,
+      second < 0 ? ["hook soon"] : [],
+    ]);
+  },
+);

@@ -63,7 +63,7 @@ const EDITS = [
 ];
 
 test.each(EDITS)(
-  "when %j become %j while the server is down, they get %j",
+  "when the receivers change from %j to %j while the server is down, the notifications are %j",
   async (before, after, expected) => {
     const { restart, settle } = await firing(...before);
     await restart(after);
@@ -74,7 +74,7 @@ test.each(EDITS)(
 );
 
 test.each(EDITS)(
-  "when the receivers %j become %j, they get %j",
+  "when the receivers change from %j to %j, the notifications are %j",
   async (before, after, expected) => {
     const { service, define, settle } = await firing(...before);
     service.nodes.closeInline(TOPIC);

@@ -42,7 +42,7 @@ describe("another member reports a newer level", () => {
     expect([record.sentLevel, record.isUnsure]).toEqual([CRITICAL, true]);
   });
 
-  test("it stays sure if that member followed this member's notification, also for its next one", () => {
+  test("the record stays sure if that member knew of this member's notification, also after its next report", () => {
     const { record, learn } = afterOwnRequest();
     const entry = {
       decided: { time: at(2_000), level: CRITICAL },
@@ -55,15 +55,15 @@ describe("another member reports a newer level", () => {
   });
 
   test.each([
-    ["existed when this member's request ended makes it unsure", 9_000, true],
-    ["began after this member's request does not", 11_000, false],
-  ])("a late report of a level that %s", (_, ms, isUnsure) => {
+    ["existed when this member's request ended makes the record unsure", 9_000, true],
+    ["began after this member's request leaves the record sure", 11_000, false],
+  ])("if the report is late, a level that %s", (_, ms, isUnsure) => {
     const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
     learn(ms, CRITICAL);
     expect(record.isUnsure).toBe(isUnsure);
   });
 
-  test("it stays sure beside members of an older release", () => {
+  test("the record stays sure if the other members run an older release", () => {
     const { record, learn } = afterOwnRequest({ peersKeepLog: false });
     learn(2_000, CRITICAL);
     expect(record.isUnsure).toBe(false);
@@ -72,7 +72,7 @@ describe("another member reports a newer level", () => {
 
 test.each([
   ["before this member's request has ended is sent again", 2_000, true],
-  ["after this member's request is not", 11_000, false],
+  ["after this member's request is not sent again", 11_000, false],
 ])("a level that members with an edited script reported %s", (_, ms, isUnsure) => {
   const inNewTopic = { time: at(ms), level: CRITICAL };
   const { record, move } = afterOwnRequest({ nowMs: 60_000, inNewTopic });
@@ -80,7 +80,7 @@ test.each([
   expect(record.isUnsure).toBe(isUnsure);
 });
 
-test("requests in quick succession or from a backlog repeat which notification of another member they follow", () => {
+test("requests in quick succession or from a backlog keep referring to the peer's notification that they follow", () => {
   const own = { key: at(2_000), level: OK, endedAtMs: 10_000 };
   const before = sent(2_000, OK, { follows: at(1_000) });
   const endMs = own.endedAtMs + CROSSED_REQUEST_WINDOW_MS;
@@ -93,14 +93,14 @@ test("requests in quick succession or from a backlog repeat which notification o
   expect(followsOf({ ...record, sent: newer }, at(10_500), endMs)).toEqual(at(3_000));
 });
 
-test("an older notification of another member leaves a request without an outcome in doubt", () => {
+test("a peer's older notification leaves the record unsure if the local request has an unknown outcome", () => {
   const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
   record.ownRequest = { key: at(3_000), level: CRITICAL, endedAtMs: 10_000 };
   learn(2_000, OK);
   expect([record.sentLevel, record.isUnsure]).toEqual([OK, true]);
 });
 
-test("a level that this member has undone with an older event is unsure", () => {
+test("a record is unsure if this member has overwritten a peer's level by sending an older event", () => {
   const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
   record.accept(sent(1_000, WARNING, { key: at(2_000) }));
   learn(2_000, CRITICAL, {
@@ -110,7 +110,7 @@ test("a level that this member has undone with an older event is unsure", () => 
   expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
 });
 
-test("a level that another member skipped without knowing the last notification is unsure", () => {
+test("a record is unsure if another member skipped a level without knowing of the last notification", () => {
   const { record, learn } = afterOwnRequest();
   learn(2_000, CRITICAL, {
     decided: { time: at(2_000), level: CRITICAL },
@@ -128,17 +128,20 @@ test("a record is unsure if another member has deferred newer events, and knows 
 test.each([
   ["at about the same time", 100, true],
   ["an interval apart", 3_000, false],
-])("two members send a group's messages %s", (_, apartMs, isResent) => {
-  const group = new NotificationGroup({ by: [], waitMs: 0, intervalMs: 3_000 }, "", "t", "h");
-  const sent = (id, level, atMs, by) => {
-    const record = new LogRecord({}, id);
-    const time = { ms: 1, ns: 0 };
-    record.accept({ key: time, time, level, worst: level, atMs, groupLevel: level }, by);
-    record.finish({ time, level });
-    group.update(group.add(record), { monoMs: () => atMs, now: () => ({ ms: atMs, ns: 0 }) });
-    return record;
-  };
-  sent("resolved", OK, 10_000, "peer");
-  const firing = sent("firing", CRITICAL, 10_000 + apartMs, "self");
-  expect(group.staleRecord).toBe(isResent ? firing : undefined);
-});
+])(
+  "a group is resent only if two members' messages may have crossed: they are sent %s",
+  (_, apartMs, isResent) => {
+    const group = new NotificationGroup({ by: [], waitMs: 0, intervalMs: 3_000 }, "", "t", "h");
+    const sent = (id, level, atMs, by) => {
+      const record = new LogRecord({}, id);
+      const time = { ms: 1, ns: 0 };
+      record.accept({ key: time, time, level, worst: level, atMs, groupLevel: level }, by);
+      record.finish({ time, level });
+      group.update(group.add(record), { monoMs: () => atMs, now: () => ({ ms: atMs, ns: 0 }) });
+      return record;
+    };
+    sent("resolved", OK, 10_000, "peer");
+    const firing = sent("firing", CRITICAL, 10_000 + apartMs, "self");
+    expect(group.staleRecord).toBe(isResent ? firing : undefined);
+  },
+);

@@ -27,13 +27,13 @@ test("an event that arrives after a newer one is compared with its own predecess
   expect(isChange([WARNING, 30], [WARNING, 20])).toBe(false);
 });
 
-test("an event is no change if its producer has missed the one that was", () => {
+test("an event does not count as a change if its producer missed an earlier change to that level", () => {
   const isChange = owner();
   isChange([CRITICAL, 20], [OK, 10]);
   expect(isChange([CRITICAL, 30], [OK, 10])).toBe(false);
 });
 
-test("a return to the level that another owner has sent is sent, although match hid the change", async () => {
+test("an alert that returns to the level that another owner sent is sent again, although match hid the level between", async () => {
   const fake = new FakeKind();
   const { service } = bench([fake.kind()]);
   const sent = { level: CRITICAL, time: { ms: 10, ns: 0 } };
@@ -50,7 +50,7 @@ test("a return to the level that another owner has sent is sent, although match 
   expect(fake.sent.map(({ event }) => event.time.ms)).toEqual([30]);
 });
 
-test("a recovery is a change if only a completion tells of the alert", () => {
+test("a recovery counts as a change if the alert is known only from its last notification", () => {
   const { service } = bench([new FakeKind().kind()]);
   const lastSent = () => ({ level: CRITICAL, time: { ms: 10, ns: 0 } });
   service.setOwnership(Object.assign(new LocalOwnership(service), { lastSent }));

@@ -46,8 +46,8 @@ const linesOf = ({ stages }) =>
   });
 
 test.each([
-  ["a rota with next has all its people", [short("ops", 5)], ["1.0 anna ben"]],
-  ["a rota without next has standbys", [short("ops")], ["1.0 anna (ben)"]],
+  ["a rota with `next` pages all of its people", [short("ops", 5)], ["1.0 anna ben"]],
+  ["a rota without `next` keeps the other people as standbys", [short("ops")], ["1.0 anna (ben)"]],
   ["an empty rota has no lane", [short("empty")], ["1.0"]],
   [
     "a fallback in the short form skips those who were paged",
@@ -65,7 +65,7 @@ test.each([
     ["1.0 anna ben", "2.0 fallback ben chris anna"],
   ],
   [
-    "whoever is first in one lane has no later place in another",
+    "a person who is first in one lane is left out of the other lanes",
     [long([step(["ops", "db"], { nextMs: 5, people: ["zoe"] })])],
     ["1.0 anna | ben chris | zoe"],
   ],
@@ -83,7 +83,7 @@ test.each([
   );
 });
 
-test("next applies only to the rotas of a step, and the fallback handler comes last", () => {
+test("`next` applies only to the rotas of a step, and the fallback handler comes last", () => {
   const steps = [step(["ops"], { nextMs: 5, waitMs: 7, people: ["zoe"] }), step(["ops"])];
   const order = chainOf([long(steps)], FALLBACK).orderAt(0);
   expect(linesOf(order)).toEqual(["1.0 anna ben | zoe", "2.0 anna (ben)", "3.0 fallback pager"]);
@@ -108,7 +108,7 @@ test("each lane has its own ID, which stays when an edit inserts a step", () => 
   expect(idsOf([step(["db"]), ...steps]).slice(1)).toEqual(idsOf(steps));
 });
 
-test("the order is that of the given time, whichever times were asked for before", () => {
+test("the escalation order depends only on the given time, not on earlier lookups", () => {
   const chain = chainOf([short("db")]);
   for (const nowMs of [1_000, 0, 999, 2_000, 1_999, 1_000, 3_000]) {
     const { line, since, until } = directory.duty("db", nowMs);

@@ -81,7 +81,7 @@ describe("on call", () => {
     expect(heard()).toEqual(["ops 3"]);
   });
 
-  test("a takeover transfers the firing alerts", async () => {
+  test("a firing alert is sent to the new person when the person on call changes", async () => {
     const { raise, pass, heard, directory, change } = begin({ rota: "storage" });
     await raise(CRITICAL);
     expect(heard()).toEqual(["anna-0 3"]);
@@ -110,7 +110,7 @@ describe("on call", () => {
     expect(heard().filter((text) => text.endsWith(` ${OK}`))).toEqual(expected);
   });
 
-  test("a test goes to whoever is first, and planned notifications name people", async () => {
+  test("a test notification goes to the first person on call, and planned notifications name each person", async () => {
     const { raise, heard, service } = begin({ rota: "storage", next: "15m" });
     expect(await service.reports.test("t", "night")).toBe("");
     expect(heard()).toEqual(["anna-0 3", "anna-0 0"]);

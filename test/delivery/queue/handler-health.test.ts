@@ -33,7 +33,7 @@ test("the first failure is logged at once with its reason, and further ones once
   expect(logged.length).toBe(3);
 });
 
-test("a response ends the failure, and unlogged failures are logged then", () => {
+test("a successful send clears the failure, and logs the failures that were not logged yet", () => {
   const { logged, health } = opened();
   health.failed({ id: "a" }, "refused");
   expect(health.reason).toBe("refused");

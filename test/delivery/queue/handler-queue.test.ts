@@ -76,7 +76,7 @@ class Bench {
 }
 
 describe("order", () => {
-  test("events of one ID go out one after another, other IDs beside them", async () => {
+  test("events of one alert ID are sent in sequence, and different IDs concurrently", async () => {
     const b = new Bench();
     for (const message of ["a1", "a2", "b3"]) b.tell(message);
     expect(b.names()).toEqual(["a1", "b3"]);
@@ -98,7 +98,7 @@ describe("order", () => {
     expect(told.some((one) => b.queue.isWaiting(one))).toBe(false);
   });
 
-  test("what is worse goes first, and moves up what waits before it", async () => {
+  test("an alert whose level rises moves its queued event to the front", async () => {
     const b = new Bench({ inFlightMax: 1 });
     b.tell("a0");
     for (const message of ["b1", "c2", "d3"]) b.tell(message, INFO);
@@ -109,8 +109,8 @@ describe("order", () => {
   });
 });
 
-describe("what fails", () => {
-  test("ends at once, and the next of its ID is tried", async () => {
+describe("failed sends", () => {
+  test("a failed send ends at once, and the next event of its alert is tried", async () => {
     const b = new Bench();
     for (const message of ["a1", "a2", "b3"]) b.tell(message);
     await b.end(0, RETRY);
@@ -121,7 +121,7 @@ describe("what fails", () => {
     expect(b.queue.health.reason).toBe("");
   });
 
-  test("fails what waits with it when the receiver answers nothing", async () => {
+  test("consecutive failures also fail the queued events, without a request for each", async () => {
     const b = new Bench({ inFlightMax: CONSECUTIVE_FAILURES - 1 });
     const ids = Array.from({ length: 100 }, (_, i) => `id-${i}`);
     for (const id of ids) b.tell(id);
@@ -136,14 +136,14 @@ describe("what fails", () => {
     expect(b.ends.at(-1)).toBe("late1:sent");
   });
 
-  test("an answer in between shows that the receiver is there", async () => {
+  test("an occasional response keeps the queued events from failing without an attempt", async () => {
     const b = new Bench({ inFlightMax: 1 });
     for (let i = 0; i < 100; i++) b.tell(`id-${i}`);
     for (let i = 0; i < 100; i++) await b.end(i, i % 5 === 4 ? REJECTED : RETRY);
     expect(b.started.length).toBe(100);
   });
 
-  test("an attempt without an answer is cut off", async () => {
+  test("a request without a response is aborted at the timeout", async () => {
     const b = new Bench({ attemptTimeoutMs: 5000 });
     b.tell("a1");
     await b.advance(4999);
@@ -154,7 +154,7 @@ describe("what fails", () => {
     expect(b.queue.counters().lastError).toBe("no answer within 5s");
   });
 
-  test("a handler that throws has failed", async () => {
+  test("an exception in a handler counts as a failed send", async () => {
     const b = new Bench();
     b.answer = () => {
       throw new Error("boom");
@@ -170,7 +170,7 @@ test.each([
   [2_000, 1_999],
   [9_000_000, 299_999],
 ])(
-  "a receiver that wants to be left alone for %d ms is, up to a bound",
+  "a receiver's request to pause for %d ms is honoured, up to a limit",
   async (afterMs, before) => {
     const b = new Bench();
     const told = b.tell("a1");
@@ -202,7 +202,7 @@ test("an event with nothing to send ends without an attempt", async () => {
 });
 
 describe("cancelling", () => {
-  test("a waiting send is forgotten", async () => {
+  test("a cancelled send is removed from the queue", async () => {
     const b = new Bench();
     b.tell("a1");
     b.queue.cancel(b.tell("a2"));
@@ -211,7 +211,7 @@ describe("cancelling", () => {
     expect(b.ends).toEqual(["a1:sent"]);
   });
 
-  test("a running send is aborted and the next goes on", async () => {
+  test("a send in flight is aborted, and the next one starts", async () => {
     const b = new Bench();
     const first = b.tell("a1");
     b.tell("a2");
@@ -222,7 +222,7 @@ describe("cancelling", () => {
     expect(b.ends).toEqual([]);
   });
 
-  test("one that has ended is no matter", async () => {
+  test("cancelling a finished send has no effect", async () => {
     const b = new Bench();
     const told = b.tell("a1");
     await b.end(0, SENT);
@@ -238,7 +238,7 @@ describe("closing", () => {
     expect(b.closed).toBe(1);
   });
 
-  test("what is held goes on within the drain time", async () => {
+  test("a send in flight can finish within the drain time", async () => {
     const b = new Bench();
     b.tell("a1");
     const closed = b.queue.close();
@@ -247,7 +247,7 @@ describe("closing", () => {
     expect(b.ends).toEqual(["a1:sent"]);
   });
 
-  test("what is left is dropped and reported", async () => {
+  test("events that remain after the drain time are dropped and reported", async () => {
     const b = new Bench({ drainMs: 1000 });
     b.tell("a1");
     b.tell("a2");
@@ -259,7 +259,7 @@ describe("closing", () => {
     expect(b.closed).toBe(1);
   });
 
-  test("nothing new is taken", async () => {
+  test("a closed queue drops new events", async () => {
     const b = new Bench();
     await b.queue.close();
     b.tell("a1");

@@ -68,12 +68,15 @@ test("a queue releases the entries that it has started while others still wait",
   expect(queue.take().number).toBe(200);
 });
 
-test.each([0, 10])("a budget counts a queue with %d free places once per round", (free) => {
-  let counts = 0;
-  const budget = new RetryBudget(() => {
-    counts++;
-    return free;
-  });
-  const taken = Array.from({ length: 100 }, () => budget.take("topic", "hook")).filter(Boolean);
-  expect([taken.length, counts, budget.full.size]).toEqual([free / 2, 1, 1]);
-});
+test.each([0, 10])(
+  "a retry budget reads the capacity of a queue with %d free slots only once per round",
+  (free) => {
+    let counts = 0;
+    const budget = new RetryBudget(() => {
+      counts++;
+      return free;
+    });
+    const taken = Array.from({ length: 100 }, () => budget.take("topic", "hook")).filter(Boolean);
+    expect([taken.length, counts, budget.full.size]).toEqual([free / 2, 1, 1]);
+  },
+);

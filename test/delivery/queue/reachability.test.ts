@@ -36,13 +36,16 @@ test.each([
   ["only local email works", [PAGER, LOCAL], [PAGER], "local"],
   ["only a command works", [PAGER, EXEC], [PAGER], "local"],
   ["there is only a command", [EXEC], [], "remote"],
-])("without peers, only unreachable receivers are cut off if %s", async (_, urls, lost, reach) => {
-  const { down, reachability, tick } = await watched(urls);
-  down.push(...lost);
-  await tick(true);
-  expect(reachability.reach).toBe(reach);
-  expect(urls.filter((url) => reachability.statusOf(url) === "cut off")).toEqual(lost);
-});
+])(
+  "on a member without peers, only unreachable receivers are marked as cut off if %s",
+  async (_, urls, lost, reach) => {
+    const { down, reachability, tick } = await watched(urls);
+    down.push(...lost);
+    await tick(true);
+    expect(reachability.reach).toBe(reach);
+    expect(urls.filter((url) => reachability.statusOf(url) === "cut off")).toEqual(lost);
+  },
+);
 
 test("a receiver behind a proxy is never cut off, and keeps the member online", async () => {
   const { down, reachability, tick } = await watched([PAGER, CHAT], [PAGER]);
@@ -51,7 +54,7 @@ test("a receiver behind a proxy is never cut off, and keeps the member online", 
   expect([reachability.statusOf(PAGER), reachability.reach]).toEqual(["open", "assumed"]);
 });
 
-test("a receiver that is back stays cut off until the member has synced", async () => {
+test("a receiver that is reachable again stays marked as cut off until the member has synced", async () => {
   const { down, reachability, tick } = await watched([PAGER]);
   down.push(PAGER);
   await tick(true);

@@ -116,22 +116,25 @@ describe("500 alerts at once", () => {
 
   test.each([
     ["one a second", () => perWindow(1, 1_000), 500, 25],
-    ["one a second and five at once", () => bucket(5, 1_000, true), 500, 25],
-    ["one a second, and does not say so", () => bucket(1, 1_000, false), 500, 25],
+    ["one a second with bursts of five", () => bucket(5, 1_000, true), 500, 25],
+    ["one a second without Retry-After", () => bucket(1, 1_000, false), 500, 25],
     ["five in two seconds", () => perWindow(5, 2_000), 200, 25],
     ["thirty a minute", () => perWindow(30, 60_000), 1_000, BURST],
     ["twenty a second", () => bucket(20, 50, true), 25, BURST],
-  ])("are sent to a receiver that accepts %s, with hardly any rejected", async (...given) => {
-    const [, counting, idealS, refusedMost] = given;
-    const world = new World();
-    const queue = world.handler("slack", counting());
-    for (let i = 0; i < 500; i++) world.push(queue, `id${i}`);
-    const took = await world.until(500, 3 * idealS * 1_000);
-    expect(new Set(world.messages()).size).toBe(500);
-    expect(world.told.length).toBe(500);
-    expect(took / 1_000).toBeLessThan(1.2 * idealS + 5);
-    expect(world.refused).toBeLessThanOrEqual(refusedMost);
-  });
+  ])(
+    "are sent to a receiver with a rate limit of %s, with few requests throttled",
+    async (...given) => {
+      const [, counting, idealS, refusedMost] = given;
+      const world = new World();
+      const queue = world.handler("slack", counting());
+      for (let i = 0; i < 500; i++) world.push(queue, `id${i}`);
+      const took = await world.until(500, 3 * idealS * 1_000);
+      expect(new Set(world.messages()).size).toBe(500);
+      expect(world.told.length).toBe(500);
+      expect(took / 1_000).toBeLessThan(1.2 * idealS + 5);
+      expect(world.refused).toBeLessThanOrEqual(refusedMost);
+    },
+  );
 
   test("do not delay a handler with another receiver", async () => {
     const world = new World();
@@ -146,8 +149,8 @@ describe("500 alerts at once", () => {
   });
 });
 
-describe("a receiver that takes all", () => {
-  test("has all places in use after a few round trips", async () => {
+describe("a receiver without a rate limit", () => {
+  test("gets the maximum number of concurrent requests after a few round trips", async () => {
     const world = new World();
     const queue = world.handler("pager", TAKES_ALL);
     for (let i = 0; i < 500; i++) world.push(queue, `id${i}`);
@@ -159,7 +162,7 @@ describe("a receiver that takes all", () => {
     expect(most).toBe(DELIVERY_LIMITS.inFlightMax);
   });
 
-  test("is noticed again after it had asked for less", async () => {
+  test("gets requests at full speed again after it stops throttling", async () => {
     const world = new World();
     let takes = perWindow(1, 1_000);
     const queue = world.handler("slack", (now) => takes(now));
@@ -173,8 +176,8 @@ describe("a receiver that takes all", () => {
   });
 });
 
-describe("the line", () => {
-  test("is one for all handlers whose receivers have the same name", async () => {
+describe("the receiver queue", () => {
+  test("is shared by all handlers whose receivers have the same name", async () => {
     const world = new World();
     const counting = perWindow(1, 1_000);
     const queues = Array.from({ length: 50 }, () => world.handler("slack", counting));
@@ -184,7 +187,7 @@ describe("the line", () => {
     expect(world.refused).toBeLessThanOrEqual(12);
   });
 
-  test("lets the worst go first, and each ID keep its order", async () => {
+  test("sends the highest level first, and keeps the order of each alert's events", async () => {
     const world = new World();
     const queue = world.handler("slack", perWindow(1, 1_000));
     for (let i = 0; i < 20; i++) world.push(queue, `first${i}`);
@@ -202,7 +205,7 @@ describe("the line", () => {
     expect(world.ends.every((end) => end === "sent")).toBe(true);
   });
 
-  test("leaves no recovery waiting while critical alerts keep coming", async () => {
+  test("does not starve a recovery while critical alerts keep arriving", async () => {
     const world = new World();
     const queue = world.handler("slack", perWindow(1, 1_000));
     for (let i = 0; i < 20; i++) world.push(queue, `first${i}`);
@@ -215,7 +218,7 @@ describe("the line", () => {
     expect(world.messages()).toContain("recovered");
   });
 
-  test("pauses for a receiver that is down and says for how long", async () => {
+  test("pauses when a failing receiver specifies a retry delay", async () => {
     const world = new World();
     const queue = world.handler("pager", TAKES_ALL);
     world.answer = { kind: "retry", error: "503", afterMs: 30_000 };
@@ -228,7 +231,7 @@ describe("the line", () => {
     expect(world.told.length).toBe(100);
   });
 
-  test("gives an event up when its receiver has taken nothing for an hour, and not before", async () => {
+  test("fails an event only after its receiver has accepted nothing for an hour", async () => {
     const world = new World();
     const queue = world.handler("slack", () => ({ afterMs: 300_000 }));
     world.push(queue, "a");
@@ -239,7 +242,7 @@ describe("the line", () => {
   });
 });
 
-test("a member that takes over keeps the rate limit that the other had learned", async () => {
+test("a member that takes over keeps the rate limit that the previous owner learned", async () => {
   const world = new World();
   const queue = world.handler("slack", perWindow(1, 1_000));
   queue.receiverQueue.adoptRate({ pausedMs: 5_000, gapMs: 1_050 });
@@ -254,7 +257,7 @@ test("a member that takes over keeps the rate limit that the other had learned",
 test.each([
   ["is shared if the receiver has accepted a request", 1, true],
   ["is not shared if it is a guess", 0, false],
-])("the gap between requests %s", async (_, accepted, isShared) => {
+])("the learned interval between requests %s", async (_, accepted, isShared) => {
   const fake = new FakeKind();
   const { service, clock } = bench([fake.kind()]);
   service.handlers.set(spec());

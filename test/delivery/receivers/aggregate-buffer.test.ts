@@ -37,7 +37,7 @@ test.each([
   ["killed", false],
   ["ended", true],
 ])(
-  "events of an interval in which the process is %s are summed up by the next one",
+  "events of an interval in which the process is %s are aggregated after the restart",
   async (_, isEnded) => {
     const disk = new MemoryDatabase();
     const before = begin(disk);
@@ -61,7 +61,7 @@ test.each([
   },
 );
 
-test("a handler that is changed sums up what it has, and one that is gone leaves nothing", async () => {
+test("a changed handler publishes its partial aggregate, and a deleted one leaves no stored events", async () => {
   const disk = new MemoryDatabase();
   const { service, raise, pass, sums } = begin(disk);
   await raise("a");

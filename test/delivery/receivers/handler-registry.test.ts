@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom, shuffle } from "#lib/random.ts";
 import { bench, FakeKind, spec } from "../../alert/support.ts";
 
-test("thousands of one topic are found, and listed in order, while they come and go", () => {
+test("thousands of handlers of one topic are listed in order after additions, removals and replacements", () => {
   const { service } = bench([new FakeKind().kind()]);
   const ids = Array.from({ length: 3_000 }, (_, i) => `p${i}`);
   const random = new SeededRandom(4);

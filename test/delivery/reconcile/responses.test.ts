@@ -101,19 +101,22 @@ test.each([
   ["chris", undefined, []],
   ["ben", "anna", []],
   ["zoe", "anna", []],
-])("if %s takes over from %p, a recovery without a page is due for %j", (who, firstBy, owed) => {
-  const { a, having, responses } = open();
-  responses.acknowledged("t", { id: "a", who, firstBy });
-  expect(having(({ isUnsure }) => isUnsure)).toEqual(owed);
-  expect(a.saved.filter((one) => one.endsWith("now"))).toEqual(owed.map((id) => `${id} now`));
-  const step = {
-    stage: "answer",
-    verdict: "stopped",
-    handler: "",
-    reason: `acknowledged by ${who}`,
-  };
-  expect(a.steps).toMatchObject([{ ...step, id: "a", time: time(0) }]);
-});
+])(
+  "if %s acknowledges after %p, those who need a recovery although they were not paged are %j",
+  (who, firstBy, owed) => {
+    const { a, having, responses } = open();
+    responses.acknowledged("t", { id: "a", who, firstBy });
+    expect(having(({ isUnsure }) => isUnsure)).toEqual(owed);
+    expect(a.saved.filter((one) => one.endsWith("now"))).toEqual(owed.map((id) => `${id} now`));
+    const step = {
+      stage: "answer",
+      verdict: "stopped",
+      handler: "",
+      reason: `acknowledged by ${who}`,
+    };
+    expect(a.steps).toMatchObject([{ ...step, id: "a", time: time(0) }]);
+  },
+);
 
 test.each([
   ["ben", CRITICAL, ["anna", "ben", "chris"], []],
@@ -156,7 +159,7 @@ test("an undelivered call is traced, and wakes its rota", () => {
   ]);
 });
 
-test("the silent recovery of an unknown alert has nothing to escalate", () => {
+test("a recovery of an unknown alert is not marked as still escalating", () => {
   const recovery = eventAt(0, { level: OK });
   expect(withEscalating(new PagedAlert().context, recovery, () => undefined)).toEqual(recovery);
 });

@@ -84,7 +84,7 @@ test.each(
     [one, false, "steps and loops", 330],
   ]),
 )(
-  "with %j, group: %p and %s, each page is sent as announced at %i s",
+  "with %j, group: %p and %s, each page is sent at the time that was forecast at %i s",
   (changes, group, form, second) => {
     const site = start(group, changes, form === "a rota" ? SHORT_FORM : STEPS);
     site.at(5).raise("db", "h1", CRITICAL);

@@ -51,7 +51,7 @@ test.each([
     UNSURE,
   ],
   [
-    "a success settles another member's failed request",
+    "a successful request overrides another member's failed request",
     entry({ a: 1 }, FIRING | UNSURE),
     entry({ b: 1 }, FIRING),
     FIRING,

@@ -166,7 +166,7 @@ test.each([
     { reopens: false },
   ],
   [
-    "that happens with reopen-groups",
+    "an alert joins an acknowledged incident with reopen-groups",
     [{ ackMs: 5 }, NEW],
     { ackMs: 5, reopensGroups: true },
     REOPEN,
@@ -189,7 +189,7 @@ test.each([
     { ackMs: 5, reopensGroups: true },
     { reopens: false },
   ],
-])("a group sends and remembers the right alerts if %s", (_, alerts, options, expected) => {
+])("a group sends and records the right alerts if %s", (_, alerts, options, expected) => {
   expect(plan(alerts, options)).toMatchObject(expected);
 });
 
@@ -198,7 +198,7 @@ test("of two simultaneous acknowledgements, the pager gets the last", () => {
   expect(plan(alerts).ack.who).toBe("ben");
 });
 
-test("only open alerts that the group lacks are unknown", () => {
+test("an alert is reported as unknown only if it was sent as firing and is missing from the group", () => {
   const record = { entry: { alerts: new Map([FIRING, FIRING, RESOLVED].entries()) } };
   expect([...unknownHashes(record, { alerts: [{ hash: 0 }] })]).toEqual([1]);
   expect([...unknownHashes(record, undefined)]).toEqual([0, 1]);

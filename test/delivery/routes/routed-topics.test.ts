@@ -25,7 +25,7 @@ function killAll({ sim }: RoutedCluster): void {
 describe.each(repeats([1, 3]))("with %d members", (members) => {
   const start = (text: string, topics = ["*"]) => new RoutedCluster(members, text, 1, 0, topics);
 
-  test("the chosen topics share a group with Prometheus, even if their alerts have one ID", () => {
+  test("alerts of routed topics share a group with Prometheus alerts, even if they have the same ID", () => {
     const site = start(file(), ["d*"]);
     site.fire({ alertname: "up" });
     for (const topic of ["disk", "db", "cpu"]) site.raise(topic, "h1", CRITICAL, { host: "h1" });
@@ -74,7 +74,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
       expect(serverOf(member).alerts.nodes.lastState(topic, id).tags.path).toBe("/var");
   });
 
-  test("without the setting, a script in the topic prometheus is routed by its tags", () => {
+  test("without routed topics, a script's alert in the topic `prometheus` is routed by its tags", () => {
     const site = start(file({ route: BY_SEVERITY }), []);
     site.raise("prometheus", "q", CRITICAL, { host: "h1" }, "queue");
     const sent = site
@@ -86,7 +86,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
   });
 
   test.each([false, true])(
-    "a warning that gets worse is resolved only with the alert (kill: %p)",
+    "a warning that becomes critical is resolved only when the alert resolves (kill: %p)",
     (kills) => {
       const more =
         "inhibit_rules: [{source_match: {severity: critical}, target_match: {severity: warning}}]";
@@ -184,7 +184,7 @@ receivers:
       expect(heard(site.at(30))).toEqual(["a 3", "anna 3", "b 3", "ben 3"]);
     });
 
-    test("yields to a handler of that ID for as long as the topic has one", () => {
+    test("is overridden by a topic handler with the same ID for as long as that handler exists", () => {
       const site = startWith(two);
       const options = { type: "webhook", config: { url: "http://hooks.test/own" } };
       const own = {
@@ -206,7 +206,7 @@ receivers:
     });
   });
 
-  test("a topic gets only the rotas that its alerts reach, and keeps them in a restart", () => {
+  test("a topic gets only the rotas that its alerts are routed to, and keeps them across a restart", () => {
     const site = start(
       file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, next: 1m}]" }),
     );
@@ -269,7 +269,7 @@ receivers:
     expect(pagesOf(site.at(40)).map((page) => page.split(" ")[0])).toEqual(["11", "23", "35"]);
   });
 
-  test("one escalated page has the whole group, and calls no alert new", () => {
+  test("an escalated page lists the whole group, and labels no alert as new", () => {
     const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
     const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
     site.rota(["anna", "phone"]);
@@ -353,7 +353,7 @@ receivers:
     ]);
   });
 
-  test("an alert with .noRecoveries() is not called resolved", () => {
+  test("an alert with .noRecoveries() is not described as resolved", () => {
     const messages = afterBacklog(
       [
         [CRITICAL, 0],
@@ -365,7 +365,7 @@ receivers:
     expect(messages).toMatchObject([{ status: expect.stringMatching(/^Firing since/) }]);
   });
 
-  test("a page for two incidents of a backlog tells of the one that still fires", () => {
+  test("a page for two incidents of a backlog describes the one that is still firing", () => {
     expect(
       afterBacklog([
         [CRITICAL, 15],
@@ -377,7 +377,7 @@ receivers:
     ]);
   });
 
-  test("a person's later contact method calls no alert new, and the first one does", () => {
+  test("a page labels alerts as new at a person's first contact method, but not at a later one", () => {
     const site = start(
       file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, group: true}]" }),
     );
@@ -400,7 +400,7 @@ receivers:
     );
   });
 
-  test("a page does not call a person unreachable before their turn", () => {
+  test("a page does not describe a person as unreachable if their page was not due yet", () => {
     const steps = "[{rota: ops, next: 10s, wait: 5s}, {people: phone}]";
     const site = start(file({ route: BY_SEVERITY, pager: `rota_configs: [{steps: ${steps}}]` }));
     site.rota(["anna", "ben", "phone"]);
@@ -412,7 +412,7 @@ receivers:
     );
   });
 
-  test("a page does not blame someone who is paged at the same time", () => {
+  test("a page does not list someone who is paged at the same time as not responding", () => {
     const steps = "[{people: anna, wait: 5s}, {people: ben, wait: 0s}, {people: phone}]";
     const pager = `rota_configs: [{steps: ${steps}, group: true}]`;
     const site = start(file({ route: BY_SEVERITY, pager }));
@@ -471,7 +471,7 @@ receivers:
     ]);
   });
 
-  test("alerts that trickle in give five push messages in a minute, and none is lost", () => {
+  test("a steady trickle of alerts causes at most five push messages a minute, and none is lost", () => {
     const site = start(file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops}]" }));
     site.rota(["phone"]);
     for (const [i, host] of hosts.entries()) site.at(1 + 2 * i).raise("db", host, CRITICAL);
@@ -481,7 +481,7 @@ receivers:
     ]);
   });
 
-  test("a page is announced for the time when it leaves, which a silence puts off", () => {
+  test("the timeline forecasts when each page is sent, and a silence postpones the forecast", () => {
     const site = start(
       file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, group: true, next: 1m}]" }),
     );
@@ -558,19 +558,22 @@ receivers:
   test.each([
     [true, ["CRITICAL", "ack", "reopen", "OK"]],
     [false, ["CRITICAL", "CRITICAL", "ack", "ack", "reopen", "reopen", "OK", "OK"]],
-  ])("a fallback with group: %p gets the acknowledgement and its end", (group, expected) => {
-    const site = start(`route: {receiver: pager, group_wait: 1s, group_interval: 5s}
+  ])(
+    "a fallback with group: %p gets the acknowledgement, and is reopened when it expires",
+    (group, expected) => {
+      const site = start(`route: {receiver: pager, group_wait: 1s, group_interval: 5s}
 receivers:
   - {name: pager, rota_configs: [{steps: [{people: anna, wait: 10s}], group: ${group}, otherwise: old}]}
   - {name: old, pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]}`);
-    site.rota(["anna"]);
-    for (const id of ["h1", "h2"]) site.at(1).raise("db", id, CRITICAL);
-    site.at(30).acknowledge("db", "h1", "anna", 100_000);
-    site.at(40).acknowledge("db", "h2", "anna", 90_000);
-    for (const id of ["h1", "h2"]) site.at(200).raise("db", id, OK);
-    const received = site.at(300).received.filter(({ to }) => to === "pd");
-    expect(actionsOf({ received })).toEqual(expected);
-  });
+      site.rota(["anna"]);
+      for (const id of ["h1", "h2"]) site.at(1).raise("db", id, CRITICAL);
+      site.at(30).acknowledge("db", "h1", "anna", 100_000);
+      site.at(40).acknowledge("db", "h2", "anna", 90_000);
+      for (const id of ["h1", "h2"]) site.at(200).raise("db", id, OK);
+      const received = site.at(300).received.filter(({ to }) => to === "pd");
+      expect(actionsOf({ received })).toEqual(expected);
+    },
+  );
 
   const withFallback = (group) =>
     start(`route: {receiver: pager, group_wait: 1s, group_interval: 5s}

@@ -28,7 +28,7 @@ function restart(site: RoutedCluster, how: "kill" | "stop", index: number): void
 }
 
 describe.each(repeats([1, 3]))("with %d members", (members) => {
-  test("a group waits, is sent whole at each interval that has a change, and is repeated", () => {
+  test("a group is sent after group_wait, again in full at each interval with a change, and at the repeat interval", () => {
     const site = new RoutedCluster(members, file());
     site.fire(a);
     site.at(5).fire(b);
@@ -135,7 +135,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     expect(site.at(100).lines()).toEqual(["10 team +a +b", "50 other +b", "70 team -a"]);
   });
 
-  test("a group is whole even if some of its alerts also reach the receiver by another route", () => {
+  test("a group is sent in full even if some of its alerts also reach the receiver by another route", () => {
     const routes = "routes: [{matchers: [alertname=a], continue: true, group_wait: 5s}, {}]";
     const site = new RoutedCluster(members, file({ route: routes }));
     site.fire(a);
@@ -144,7 +144,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     expect(site.at(60).lines()).toEqual(["5 team +a", "10 team +a +b", "40 team +a -b"]);
   });
 
-  test("a receiver that is down gets the current group when it is back, and the others once", () => {
+  test("a receiver that was down gets the current group when it returns, and other receivers get no duplicate", () => {
     const routes = "routes: [{receiver: other, continue: true}, {receiver: team}]";
     const site = new RoutedCluster(members, file({ route: routes }));
     site.down.add("team");
@@ -204,14 +204,14 @@ test("a notification that the receiver rejects is retried with a backoff until i
 });
 
 test.each([
-  ["is sent when it ends", false, 110, ["70 team -a", "120 team +a"]],
+  ["is sent when the silence ends", false, 110, ["70 team -a", "120 team +a"]],
   [
-    "is dropped by Alertmanager, whose next firing is new after five minutes",
+    "is dropped in Alertmanager mode, where a firing five minutes later counts as new",
     true,
     600,
     ["610 team +a"],
   ],
-])("a recovery under a silence %s", (_, isAlertmanager, second, later) => {
+])("a recovery during a silence %s", (_, isAlertmanager, second, later) => {
   const routes = file({ route: "routes: [{repeat_interval: 4h}]" });
   const site = new RoutedCluster(1, routes, 1, 0, [], { isAlertmanager });
   site.fire(a);
@@ -303,7 +303,7 @@ test("a route leads to a rota, whose people are not paged for inhibited alerts",
   expect(site.at(100).lines()).toEqual(["5 anna alertname=a", "10 team +c", "65 ben alertname=a"]);
 });
 
-test("a group larger than the handler's queue is sent once, by three members", () => {
+test("three members send a group that is larger than the handler's queue only once", () => {
   const site = new RoutedCluster(3, file());
   const count = sized(40, 6_000);
   site.fireAll(Array.from({ length: count }, (_, i) => ({ alertname: "a", instance: `${i}` })));

@@ -51,17 +51,20 @@ describe.each(repeats([1, 2, 3, 4]))("with seed %i", (seed) => {
   test.each([
     ["two", ["timeout", "refused"]],
     ["three", ["timeout", "refused", "reset"]],
-  ])("all %s sets of labels are resolved, and none too early", (_name, results) => {
-    const { cluster, firing, heal, recover, statuses } = split(results, seed);
-    heal();
-    cluster.at(200);
-    expect(firing().sort()).toEqual(results.toSorted());
-    recover();
-    cluster.at(260);
-    expect([firing(), Object.keys(statuses()).sort()]).toEqual([[], results.toSorted()]);
-    const messages = cluster.received.length;
-    expect(cluster.at(900).received).toHaveLength(messages);
-  });
+  ])(
+    "after a partition, all %s label sets of an alert are resolved, and none too early",
+    (_name, results) => {
+      const { cluster, firing, heal, recover, statuses } = split(results, seed);
+      heal();
+      cluster.at(200);
+      expect(firing().sort()).toEqual(results.toSorted());
+      recover();
+      cluster.at(260);
+      expect([firing(), Object.keys(statuses()).sort()]).toEqual([[], results.toSorted()]);
+      const messages = cluster.received.length;
+      expect(cluster.at(900).received).toHaveLength(messages);
+    },
+  );
 
   test.each([0, 1])("a recovery that only member %i saw resolves both sets", (member) => {
     const { cluster, firing, heal, raise } = split(["timeout", "refused"], seed);
@@ -84,7 +87,7 @@ describe.each(repeats([1, 2, 3, 4]))("with seed %i", (seed) => {
     expect(firing()).toEqual([]);
   });
 
-  test("equal labels get one recovery", () => {
+  test("members that raised the alert with the same labels send one recovery", () => {
     const { cluster, heal, recover, statuses } = split(["timeout", "timeout"], seed);
     heal();
     cluster.at(200);
@@ -110,7 +113,7 @@ test("the audit counts a set of labels whose recovery the receiver has not got",
   expect([firing().length, stranded()]).toEqual([0, false]);
 });
 
-test("the labels of a request in flight are resolved if the member adopts others meanwhile", () => {
+test("the labels of a request in flight get a recovery, even if the member adopts other labels meanwhile", () => {
   const { cluster, recover, statuses } = split(["timeout"]);
   const [member] = cluster.sim.members;
   cluster.onRequest.push(() =>

@@ -22,7 +22,7 @@ import {
 
 const at = (second: number) => ({ ms: second * 1000, ns: 0 });
 
-describe("checks of handlers have the original's texts", () => {
+describe("handler validation returns upstream's error messages", () => {
   const { service } = bench(HANDLER_KINDS);
 
   test.each([
@@ -82,18 +82,18 @@ describe("checks of handlers have the original's texts", () => {
     expect(service.handlers.check(spec(overrides))).toBe(want);
   });
 
-  test("a syntax error in match", () => {
+  test("a syntax error in `match` is reported as an invalid expression", () => {
     const bad = spec({ kind: "log", options: { path: "/x" }, match: "level( >=" });
     expect(service.handlers.check(bad)).toStartWith("invalid match expression: parser: ");
   });
 
-  test("an unknown kind is refused with a match, too", () => {
+  test("an unknown kind is rejected even if the handler has a match expression", () => {
     expect(service.handlers.check(spec({ kind: "nope", match: "TRUE" }))).toBe(
       'unsupported action kind "nope"',
     );
   });
 
-  test("a good one passes", () => {
+  test("a valid handler is accepted", () => {
     expect(
       service.handlers.check(spec({ kind: "log", options: { path: "/x", mode: 420 } })),
     ).toBeUndefined();
@@ -128,7 +128,7 @@ describe("match", () => {
     }
   });
 
-  test("changed() looks at the topic's own previous level", async () => {
+  test("changed() compares with the previous level in the topic", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.handlers.set(spec({ match: "changed() == TRUE" }));
@@ -141,8 +141,8 @@ describe("match", () => {
   });
 });
 
-describe("the level before", () => {
-  test("is that of the event raised before, though its data time is later", async () => {
+describe("the previous level", () => {
+  test("is that of the previously raised event, even if its data time is later", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.handlers.set(spec({ match: "changed() == TRUE" }));
@@ -160,7 +160,7 @@ describe("the level before", () => {
     expect(service.topics.get("t")?.level).toBe(OK);
   });
 
-  test("gets the right value for each event of a storm that waits for a slow receiver, also at one data time", async () => {
+  test("is correct for each event that is queued for a slow receiver, even with equal data times", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.handlers.set(spec());
@@ -196,7 +196,7 @@ describe("delivery", () => {
     expect(new Set(ownership.outcomes.map((end) => end.ticket)).size).toBe(3);
   });
 
-  test("a send to a handler that is gone is rejected, after the call", async () => {
+  test("a send to a deleted handler is rejected asynchronously", async () => {
     const { service, ownership } = bench([]);
     service.sink.send(7, event(), "gone");
     expect(ownership.outcomes).toEqual([]);
@@ -244,7 +244,7 @@ describe("delivery", () => {
     expect(hung.sent.length).toBe(1);
   });
 
-  test("a handler this member cannot run leaves the send to others and says why", async () => {
+  test("a member that cannot run a handler leaves the send to other members, and reports why", async () => {
     const { service, ownership } = bench([]);
     service.handlers.set(spec({ kind: "future" }));
     service.publish(event(), "cluster");
@@ -268,7 +268,7 @@ describe("delivery", () => {
     expect(service.reports.handlerReports()).toEqual([]);
   });
 
-  test("what waits for a receiver goes on with the handler that takes the place of its own", async () => {
+  test("queued events move to the handler that replaces theirs", async () => {
     const [before, after] = [new FakeKind(), new FakeKind()];
     before.answer = async () => ({ kind: "slower", error: "429", afterMs: 60_000 });
     const { service, ownership } = bench([before.kind("one"), after.kind("two")]);
@@ -285,7 +285,7 @@ describe("delivery", () => {
     );
   });
 
-  test("events from before ownership are handed over when it comes, the oldest dropped when too many", () => {
+  test("events raised before ownership is set up are buffered, and the oldest is dropped on overflow", () => {
     const { service: donor } = bench([]);
     const clock = bench([]).clock;
     const log = { debug() {}, info() {}, warn() {}, error() {}, with: () => log };
@@ -320,7 +320,7 @@ describe("delivery", () => {
   });
 });
 
-test("a topic handler that cannot send from here is rejected, unless it is forced", () => {
+test("a topic handler that cannot send from this member is rejected, unless it is forced", () => {
   const kind = { ...new FakeKind().kind("lost"), checkHere: () => 'no receiver "pager"' };
   const { service } = bench([kind]);
   const lost = spec({ kind: "lost" });
@@ -332,7 +332,7 @@ test("a topic handler that cannot send from here is rejected, unless it is force
 });
 
 describe("inline handlers", () => {
-  test("that cannot send from here are rejected, except in stored tasks", async () => {
+  test("that cannot send from this member are rejected, except in stored tasks", async () => {
     const fake = new FakeKind();
     const lost = { ...fake.kind("lost"), checkHere: () => 'no receiver "pager"' };
     const { service, logged } = bench([fake.kind(), lost]);
@@ -381,7 +381,7 @@ describe("inline handlers", () => {
       return { ...all, fake, tell };
     }
 
-    test("send what it raised before, and close when nothing is left", async () => {
+    test("send the events that the task had raised, and close when none is pending", async () => {
       const { clock, fake, ownership, tell } = stopped();
       clock.advance(9_000);
       await tell("a");
@@ -396,7 +396,7 @@ describe("inline handlers", () => {
       expect(fake.closed).toBe(1);
     });
 
-    test("go when what waits has not become less for the drain time", async () => {
+    test("close if the pending events do not decrease within the drain time", async () => {
       const { clock, fake, tell } = stopped();
       clock.advance(10_000);
       await tell("a");
@@ -404,14 +404,14 @@ describe("inline handlers", () => {
       expect(fake.closed).toBe(1);
     });
 
-    test("stay also when it is started again with others", async () => {
+    test("keep sending even if the task restarts with other handlers", async () => {
       const { fake, service, tell } = stopped();
       service.nodes.openInline(TOPIC, [call("other")]);
       await tell("a");
       expect(fake.ids()).toEqual(["a"]);
     });
 
-    test("send it also when the task was deleted, and its topic is forgotten afterwards", async () => {
+    test("keep sending even if the task is deleted, and its topic is removed afterwards", async () => {
       const { clock, fake, ownership, service, tell } = stopped();
       await service.topics.delete(TOPIC);
       await tell("a");
@@ -422,7 +422,7 @@ describe("inline handlers", () => {
       expect(ownership.forgotten).toEqual([TOPIC]);
     });
 
-    test("make room for a new task of the same ID as a deleted one", async () => {
+    test("close at once if the task is deleted and a new task gets its ID", async () => {
       const { fake, ownership, service } = stopped();
       await service.topics.delete(TOPIC);
       service.nodes.openInline(TOPIC, [call("other")]);
@@ -432,7 +432,7 @@ describe("inline handlers", () => {
     });
   });
 
-  test("a receiver's pause does not cost what a stopped task has raised", async () => {
+  test("events of a stopped task are still sent after the receiver's rate limit pause", async () => {
     const fake = new FakeKind();
     fake.answer = async () => ({ kind: "slower", error: "429", afterMs: 60_000 });
     const { service, ownership, clock } = bench([fake.kind()]);
@@ -449,7 +449,7 @@ describe("inline handlers", () => {
     expect(ownership.outcomes.map(({ result }) => result.kind)).toEqual(["done"]);
   });
 
-  test("wrong options are thrown and nothing is opened", () => {
+  test("invalid options throw an error, and no handler is opened", () => {
     const { service } = bench(HANDLER_KINDS);
     const calls = [call("log", "/ok.log"), call("log", "rel.log")];
     expect(() => service.nodes.openInline("a", calls)).toThrow("log path must be absolute");
@@ -461,13 +461,16 @@ describe("inline handlers", () => {
     ["on", { enabled: true, global: true }, [], 1],
     ["named already", { enabled: true, global: true }, [call("fake")], 1],
     ["not enabled", { enabled: false, global: true }, [], 0],
-  ] as const)("a global handler (%s)", (_name, section, calls, want) => {
-    const { service } = bench([new FakeKind().kind()], { sections: { fake: section } });
-    service.nodes.openInline("a", calls);
-    expect(service.reports.handlerReports("a").length).toBe(want);
-  });
+  ] as const)(
+    "a global handler is added at most once, and only if it is enabled (%s)",
+    (_name, section, calls, want) => {
+      const { service } = bench([new FakeKind().kind()], { sections: { fake: section } });
+      service.nodes.openInline("a", calls);
+      expect(service.reports.handlerReports("a").length).toBe(want);
+    },
+  );
 
-  test("global with state-changes-only switches the whole node", () => {
+  test("state-changes-only on a global handler applies to the whole alert node", () => {
     const fake = { enabled: true, global: true, "state-changes-only": true };
     const { service } = bench([new FakeKind().kind()], { sections: { fake } });
     expect(service.nodes.globals([])).toEqual({ kinds: ["fake"], stateChangesOnly: true });
@@ -509,7 +512,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("keeps what began the alert, and the last of the repeats", () => {
+  test("keeps the first evaluation of an alert and its most recent repeats", () => {
     const { service } = bench([]);
     for (let i = 0; i <= TRACE_EVALUATIONS_MAX; i++) service.sink.accept(event({ time: at(i) }));
     const times = service.reports.trace("t", "cpu:host=h1").map((evaluation) => evaluation.time.ms);
@@ -517,7 +520,7 @@ describe("trace", () => {
     expect(times.slice(0, 2)).toEqual([0, 2000]);
   });
 
-  test("an evaluation that was inhibited is there, although nothing was published", () => {
+  test("includes an inhibited evaluation, although nothing was published", () => {
     const { service } = bench([]);
     service.sink.accept(event({ level: WARNING }));
     const { topic, id, level } = event();
@@ -608,7 +611,7 @@ describe("disabled kinds", () => {
   });
 });
 
-test("match expressions know the time", async () => {
+test("match expressions can use now()", async () => {
   const fake = new FakeKind();
   const { service } = bench([fake.kind()]);
   service.handlers.set(spec({ id: "yes", match: "year(now()) == 2020" }));
@@ -639,7 +642,7 @@ test("hours of a match expression are those of the machine's time zone", async (
   }
 });
 
-test("a kind that works one by one has one event in hand, whatever the IDs", async () => {
+test("a handler kind that sends serially has one event in flight, even for different alert IDs", async () => {
   const fake = new FakeKind();
   const waiting: (() => void)[] = [];
   fake.answer = () => new Promise((resolve) => waiting.push(() => resolve(SENT)));
@@ -697,7 +700,7 @@ test("statistics name every handler", async () => {
   ]);
 });
 
-test("the topic of a script's own handlers is closed while its task does not run, and keeps its states", () => {
+test("the topic of a script's inline handlers is closed while its task is stopped, and keeps its states", () => {
   const topic = "main:cpu:alert2";
   const { service } = bench([new FakeKind().kind()]);
   expect(service.topics.isClosed(topic)).toBe(true);

@@ -58,7 +58,7 @@ function begin() {
   return { ...made, asked, fake, history, raise, silence, told };
 }
 
-test("the history has the alert once, with the handler of the script", async () => {
+test("the history lists the alert once, with the script's inline handler", async () => {
   const { clock, history, raise, service } = begin();
   await raise(CRITICAL);
   if (history === undefined) throw new Error("no history");
@@ -74,7 +74,7 @@ test("the history has the alert once, with the handler of the script", async () 
   ]);
 });
 
-test("the handler of the script is known to belong to the named topic", () => {
+test("an inline handler's health is reported under the named topic", () => {
   const { service } = begin();
   const health = service.reports.handlerHealth();
   expect(health.map(({ topic, shownIn, id }) => [topic, shownIn, id])).toEqual([
@@ -82,7 +82,7 @@ test("the handler of the script is known to belong to the named topic", () => {
   ]);
 });
 
-test("a silence of the named topic holds back the handler of the script, until it ends", async () => {
+test("a silence of the named topic mutes the inline handler until the silence ends", async () => {
   const { clock, raise, service, silence, told } = begin();
   silence({});
   await raise(CRITICAL);
@@ -102,21 +102,24 @@ test.each([
   ["all but another topic", { value: "disk", isEqual: false }, false],
   ["the node's own topic", { value: OWN }, false],
   ["topics like the named one", { value: "c.*", isRegex: true }, false],
-])("a silence of %s", async (_title, matcher, isTold) => {
-  const { raise, silence, told } = begin();
-  silence(matcher);
-  await raise(CRITICAL);
-  expect(told()).toEqual(isTold ? [CRITICAL] : []);
-});
+])(
+  "the inline handler is muted only if the silence matches one of its topics: a silence of %s",
+  async (_title, matcher, isTold) => {
+    const { raise, silence, told } = begin();
+    silence(matcher);
+    await raise(CRITICAL);
+    expect(told()).toEqual(isTold ? [CRITICAL] : []);
+  },
+);
 
-test("the link in the message takes the alert where people see it", async () => {
+test("the links in a message refer to the alert in the named topic", async () => {
   const { asked, fake, raise } = begin();
   await raise(CRITICAL);
   expect(asked).toEqual(["cpu"]);
   expect(fake.sent[0]?.event.url).toBe("https://k.example/#event?topic=cpu&id=i");
 });
 
-test("who took the alert in the named topic has it for the handlers of the script, until it gets worse", async () => {
+test("an acknowledgement in the named topic applies to the inline handlers until the alert gets worse", async () => {
   const { clock, raise, service } = begin();
   await raise(WARNING);
   const { time: seen, level = OK } = service.topics.event("cpu", "i") ?? {};
@@ -128,7 +131,7 @@ test("who took the alert in the named topic has it for the handlers of the scrip
   expect(service.acks.of(OWN, "i")).toBeUndefined();
 });
 
-test("what a silence held back is sent afterwards, also while another handler waits whether somebody answers", async () => {
+test("silenced alerts are sent after the silence, even while another handler's escalation delay runs", async () => {
   const fake = new FakeKind();
   const { service, clock } = bench([fake.kind()]);
   service.handlers.set(spec({ id: "first" }));

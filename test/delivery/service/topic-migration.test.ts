@@ -19,7 +19,7 @@ function site() {
   return { clock, moved, pending, published };
 }
 
-test("what follows of its ID waits with it, and other alerts do not", async () => {
+test("later events of a migrating alert wait for the migration, and other alerts do not", async () => {
   const { clock, moved, pending, published } = site();
   expect(moved.takes(event({ id: "a", level: CRITICAL }), "cluster", ["old"])).toBe(true);
   expect(moved.takes(event({ id: "a", level: OK }), "cluster")).toBe(true);
@@ -34,7 +34,7 @@ test("what follows of its ID waits with it, and other alerts do not", async () =
   expect(moved.takes(event({ id: "a" }), "cluster")).toBe(false);
 });
 
-test("a receiver that does not answer holds it up for a moment only", () => {
+test("an unresponsive receiver delays a topic migration only for a limited time", () => {
   const { clock, moved, published } = site();
   moved.takes(event({ id: "a", level: CRITICAL }), "cluster", ["old"]);
   clock.advance(MIGRATION_WAIT_MAX_MS + MIGRATION_CHECK_MS);

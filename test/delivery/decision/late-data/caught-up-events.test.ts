@@ -63,7 +63,7 @@ test.each([
   ["a program with an outlasted delay", ["people", "delayed"], { ...PROGRAM, ...after(60) }],
   ["a handler with a longer delay", ["people"], after(61)],
   ["a handler that publishes to another topic", AUDIENCES, { passesTo: ["other"] }],
-])("%s gets ordinary events and those for %j", (_, expected, handler) => {
+])("%s gets ordinary events, and catch-up events for the audiences %j", (_, expected, handler) => {
   const continued = { sinceMs: 0, lastedMs: 60_000 };
   const gets = (caughtUpFor) =>
     !isForOthers(contextOf(), { ...EVENT, caughtUpFor, continued }, handlerOf(handler));
@@ -71,7 +71,7 @@ test.each([
   expect(gets(undefined)).toBe(true);
 });
 
-test("the recovery of a known incident reaches only handlers that are escalating it", () => {
+test("a catch-up recovery of a known incident reaches only handlers that are escalating it", () => {
   const event = { ...EVENT, level: OK, caughtUpFor: "delayed" };
   const gets = (record) => !isForOthers(contextOf(), event, handlerOf({ record, ...after(1) }));
   expect([undefined, {}, { escalation: {} }].map(gets)).toEqual([false, false, true]);
@@ -85,7 +85,7 @@ test.each([
   ["the recovery of a silenced alert", true, OK, 0, {}],
   ["the recovery of an alert that was silenced later", false, OK, 30_000, after(30)],
   ["the recovery of an alert that the handler has", false, OK, 0, { record: { latest: EVENT } }],
-])("%s is withheld: %p", (_, expected, level, silencedFromMs, handler) => {
+])("during catch-up, %s is withheld: %p", (_, expected, level, silencedFromMs, handler) => {
   const event = { ...EVENT, level, caughtUpFor: "people", past: PAST };
   expect(isForOthers(contextOf(silencedFromMs), event, handlerOf(handler))).toBe(expected);
 });
@@ -128,13 +128,16 @@ test.each([
   ["raised", 60_000],
   ["refresh", undefined],
   [undefined, undefined],
-])("a recovery in the topic's state gives an unsent %p event the duration %p", (kind, lastedMs) => {
-  const record = recordOf(after(30), { event: kind && { ...EVENT, kind, isOverdue: true } });
-  expect(sendsBefore(contextOf(), record, { time: { ms: 60_000 } })).toBe(false);
-  expect(record.event?.lastedMs).toBe(lastedMs);
-});
+])(
+  "when the topic's state shows a recovery, an unsent %p event gets the duration %p",
+  (kind, lastedMs) => {
+    const record = recordOf(after(30), { event: kind && { ...EVENT, kind, isOverdue: true } });
+    expect(sendsBefore(contextOf(), record, { time: { ms: 60_000 } })).toBe(false);
+    expect(record.event?.lastedMs).toBe(lastedMs);
+  },
+);
 
-test("only the events for people and for delayed handlers belong to a summary", () => {
+test("only catch-up events for people and for delayed handlers belong to a summary", () => {
   expect(AUDIENCES.filter((caughtUpFor) => isOfSummary({ caughtUpFor }))).toEqual([
     "people",
     "delayed",

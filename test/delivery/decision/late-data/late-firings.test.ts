@@ -262,7 +262,7 @@ test.each([
   [{ recoverable: false }, ""],
   [{ windowEndMs: 49_000 }, ""],
 ])(
-  "an event with %j whose end comes from the topic's state has the late firings %p",
+  "an event with %j whose recovery is known only from the topic's state has the late firings %p",
   (more, expected) => {
     const { context, track } = start();
     track("I", 10);
@@ -281,7 +281,7 @@ test.each([
   [100, 70, false],
   [100, 69, true],
 ])(
-  "an alert that lasted %i seconds and was seen for %i is owed to a receiver with a delay of 60: %p",
+  "an alert that lasted %i s and was observed for %i s is due at a receiver with a 60 s delay: %p",
   (lasted, seen, expected) => {
     const durations = {
       period: { fromMs: 5_000, toMs: 5_000 + lasted * 1_000 },
@@ -303,8 +303,11 @@ test.each([
   ["has resolved it", event("-", 50), ""],
   ["has it firing again", event("C", 400), ""],
   ["has resolved only an earlier incident", event("-", 5), "C 10-50"],
-])("a buffered incident is late only if it is new: the cluster %s", (_, state, expected) => {
-  const { track } = start(state);
-  track("C", 10);
-  expect(textOf(track("-", 50))).toBe(expected);
-});
+])(
+  "a buffered incident counts as late only if the cluster has not seen it: the cluster %s",
+  (_, state, expected) => {
+    const { track } = start(state);
+    track("C", 10);
+    expect(textOf(track("-", 50))).toBe(expected);
+  },
+);

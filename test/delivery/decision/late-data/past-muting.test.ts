@@ -9,7 +9,7 @@ const ROUTE = {
   muteIntervals: [{ name: "night", periods: [{ zone: "UTC", minutes: [MUTED_MINUTES] }] }],
 };
 
-test("an incident was muted only if silences and time intervals cover each of its minutes", () => {
+test("an incident counts as muted only if silences and time intervals cover each of its minutes", () => {
   const minutes = fc
     .tuple(fc.nat(5), fc.integer({ min: 1, max: 3 }))
     .map(([first, length]) => Array.from({ length }, (_, i) => first + i));
@@ -33,7 +33,7 @@ test("an incident was muted only if silences and time intervals cover each of it
   );
 });
 
-test("the period that must be muted starts after the delay, or with an earlier unsent incident", () => {
+test("the period checked for muting starts after the delay, or at the start of an earlier unsent incident", () => {
   const period = { fromMs: 10, toMs: 20 };
   const periods = [
     afterDelay(period, 3),

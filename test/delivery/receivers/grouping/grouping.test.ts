@@ -29,12 +29,15 @@ test.each([
   [{ message: 3 }, "group.message: must be a string; write a template in quotes"],
   [{ message: "{{ .Evnts }}" }, "can't evaluate field Evnts"],
   [{ details: "{{ range .Events }}" }, "group.details"],
-])("group %j is refused with the place and the right form", (given, error) => {
-  const read = readGroup(given);
-  expect(read.ok ? "" : read.error).toContain(error);
-});
+])(
+  "the group %j is rejected with an error that names the key and the correct form",
+  (given, error) => {
+    const read = readGroup(given);
+    expect(read.ok ? "" : read.error).toContain(error);
+  },
+);
 
-test("a handler with a wrong group is refused, and keep beside it", () => {
+test("a handler is rejected if its `group` or `keep` is invalid, or if it has both", () => {
   const kind = new FakeKind();
   const { service } = bench([kind.kind(), kind.kind("inside", false)]);
   expect(service.handlers.check(spec({ group: { wait: 30 } }))).toContain("group.wait");
@@ -81,7 +84,7 @@ function storm(group: object, answer?: () => Outcome) {
 }
 
 describe("a group", () => {
-  test("is sent in one message after its wait, the worst first, and each event ends", async () => {
+  test("is sent in one message after its wait, highest level first, and all of its events are finished", async () => {
     const { fake, named, ownership, pass, raise, service } = storm({ wait: "30s" });
     raise("a", WARNING);
     await pass(20);
@@ -126,7 +129,7 @@ describe("a group", () => {
     expect(fake.sent[2]?.event).toMatchObject({ level: OK, message: "b says 0" });
   });
 
-  test("is not sent again after a backlog of its messages has left in quick succession", async () => {
+  test("is not sent again after a backlog of its messages was sent in quick succession", async () => {
     const { fake, named, pass, raise } = storm({ wait: "1s", interval: "2s" });
     raise("a", CRITICAL);
     raise("b", CRITICAL);
@@ -145,7 +148,7 @@ describe("a group", () => {
     expect(fake.sent.map(({ event }) => event.level)).toEqual([CRITICAL, CRITICAL, OK, WARNING]);
   });
 
-  test("has the end of an alert whose begin others sent while this member was removed from the cluster", async () => {
+  test("includes the recovery of an alert that other members sent while this member was removed from the cluster", async () => {
     const { named, ownership, pass, raise, service } = storm({ wait: "10s" });
     let told: Level = OK;
     ownership.toldLevel = () => told;
@@ -161,7 +164,7 @@ describe("a group", () => {
     expect(named()).toHaveLength(1);
   });
 
-  test("names each ID once, as it is now, and leaves out what was over before anybody knew", async () => {
+  test("lists each alert once with its current level, and omits alerts that resolved before they were sent", async () => {
     const { fake, named, ownership, pass, raise, service } = storm({ wait: "30s" });
     raise("flaps", CRITICAL);
     raise("blip", CRITICAL);
@@ -228,7 +231,7 @@ describe("a group", () => {
     expect(ownership.outcomes.length).toBe(2);
   });
 
-  test("of more than max events goes out in several messages at once", async () => {
+  test("of more than `max` events is split into several messages that are sent at once", async () => {
     const { named, pass, raise } = storm({ wait: "1s", max: 50 });
     const hosts = Array.from({ length: 120 }, (_, i) => `h${i}`);
     for (const host of hosts) raise(host, CRITICAL);
@@ -237,7 +240,7 @@ describe("a group", () => {
     expect(named().flat().sort()).toEqual(hosts.sort());
   });
 
-  test("is one per value of its tags", async () => {
+  test("is created for each value of its `by` tags", async () => {
     const { fake, named, pass, raise } = storm({ by: ["dc"], wait: "1s" });
     raise("a", CRITICAL, { dc: "eu" });
     raise("b", CRITICAL, { dc: "us" });
@@ -268,7 +271,7 @@ describe("a group", () => {
     expect(new Set(named().flat())).toEqual(new Set(["a", "b"]));
   });
 
-  test("takes the texts of its templates, and the default one where they fail", async () => {
+  test("uses its templates, and falls back to the default text if one fails", async () => {
     const { fake, logged, pass, raise } = storm({
       wait: "1s",
       interval: "1s",
@@ -287,7 +290,7 @@ describe("a group", () => {
     expect(logged.some(({ message }) => message.includes("group template failed"))).toBe(true);
   });
 
-  test("goes out at once when its handler is removed, and moves on when that is defined anew", async () => {
+  test("is sent at once when its handler is removed, and uses the new wait when the handler is redefined", async () => {
     const first = storm({ wait: "30s" });
     first.raise("a", CRITICAL);
     first.service.handlers.remove("t", "h1");
@@ -323,7 +326,7 @@ describe("a group", () => {
     expect(named()).toEqual([["b"], ["a"]]);
   });
 
-  test("goes out at once when this member is about to go", async () => {
+  test("is sent at once when this member is about to leave", async () => {
     const { named, pass, raise, service } = storm({ wait: "30s" });
     raise("a", CRITICAL);
     service.sink.leaving("leaving");
@@ -352,7 +355,7 @@ describe("a group", () => {
     expect(fake.sent.length).toBe(1);
   });
 
-  test("has an alert that is back, though another owner reports an older event of that level as sent", async () => {
+  test("includes an alert that fires again, although another owner reports an older event of that level as sent", async () => {
     const { fake, pass, service, ownership } = storm({});
     service.handlers.set(spec({ group: { wait: "10s" }, match: "changed() == TRUE" }));
     const at = (second: number) => ({ ms: second * 1000, ns: 0 });
@@ -367,7 +370,7 @@ describe("a group", () => {
     expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL]);
   });
 
-  test("stays at the level that was last sent, also where match uses fields", async () => {
+  test("keeps the level that was last sent, even if `match` uses fields", async () => {
     const { fake, pass, service, ownership } = storm({});
     service.handlers.set(spec({ group: { wait: "10s" }, match: '"used" > 90.0 OR level() == OK' }));
     const raise = (id: string, level: Level, used: number, second: number) =>
@@ -391,7 +394,7 @@ test("templates see the group and its events", () => {
   expect(readGroup({ message, details: message }).ok).toBe(true);
 });
 
-test("an alert that is known from a completion keeps its group firing", async () => {
+test("an alert that is known only from another member's notification keeps its group firing", async () => {
   const fake = new FakeKind();
   const { service, clock } = bench([fake.kind()]);
   service.handlers.set(

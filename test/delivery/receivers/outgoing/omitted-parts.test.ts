@@ -24,7 +24,7 @@ test("an omission is noted, and reported for a day although later notifications 
   expect(parts.problem("detail")).toBe("");
 });
 
-test("a complete test ends the report, and a failed notification does not start one", () => {
+test("a complete test notification clears the omission, and a failed notification records none", () => {
   const parts = new OmittedParts(new VirtualClock({ ms: 0, ns: 0 }));
   parts.record(SENT, details("a"), false);
   parts.record(SENT, [], true);

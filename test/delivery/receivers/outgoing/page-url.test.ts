@@ -22,7 +22,7 @@ async function toldWith(publicUrl: string, message: string, group?: object) {
   return fake.sent[0]?.event;
 }
 
-test("a default message leads to the page of its alert, one that people wrote does not", async () => {
+test("the default message links to the alert's page, and a custom message does not", async () => {
   const byDefault = "cpu:host=h1 is CRITICAL";
   expect(await toldWith(PUBLIC, byDefault)).toMatchObject({
     message: `${byDefault} ${PAGE}`,
@@ -33,7 +33,7 @@ test("a default message leads to the page of its alert, one that people wrote do
   expect([bare?.message, bare?.url]).toEqual([byDefault, undefined]);
 });
 
-test("so does the only one of a group", async () => {
+test("a group with a single alert links to the alert's page only in the default message", async () => {
   const group = { wait: "1s" };
   const byDefault = "cpu:host=h1 is CRITICAL";
   expect((await toldWith(PUBLIC, byDefault, group))?.message).toBe(`${byDefault} ${PAGE}`);
@@ -45,7 +45,7 @@ test.each([
   ["main:disk:alert2", "cpu:host=a,dc=eu"],
   ["a_b*c", "50 % & more? #1 '(x)' +é/\\\n"],
 ])(
-  "the pages find topic %j and ID %j at their address, which no chat takes for markup",
+  "the URL for topic %j and ID %j opens that alert, and has no characters that a chat treats as markup",
   (topic, id) => {
     const address = alertPageUrl(PUBLIC, topic, id);
     expect(address).toMatch(/^[\w:/.#?&=%+-]+$/);
@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test("a topic's alerts are found by a filter", () => {
+test("the URL of a topic opens the alerts page, filtered by that topic", () => {
   const { page, query } = parseRoute(new URL(topicPageUrl(PUBLIC, "my disks")).hash);
   expect([page, query.get("q")]).toEqual(["alerts", 'topic="my disks"']);
 });

@@ -60,7 +60,7 @@ test.each([
   ["was sent only to the new address", { sent: sentTo("new") }, ["own"], []],
   ["was sent to both addresses", DISPLACED, ["own"], [5]],
 ])(
-  "a removed contact method leaves the right recovery for an alert that %s",
+  "when a contact method is removed, the right address gets the recovery of an alert that %s",
   (_, record, logs, resolved) => {
     const { add, contacts, deps, openIn, own } = start();
     add(own, record);
@@ -85,7 +85,7 @@ test.each([
   ["an address that was reached for another person", "part", "ben", "left"],
   ["a new address", "new", "anna", "left"],
 ])(
-  "a handler takes an open alert back only for an address that has it: %s",
+  "a handler reclaims an open alert only if its address was notified of it: %s",
   (_, receiverKey, person, log) => {
     for (const from of ["own", "left"]) {
       const site = start({ reached: ["part"] });

@@ -45,7 +45,7 @@ test.each([
   ["is not external", { "t pager": { handler: { ...TARGET, external: false } } }, false],
   ["is an inline handler", { "t pager": { handler: { ...TARGET, identity: {} } } }, false],
 ])(
-  "a fallback leaves its open alerts only with an external target: the target %s",
+  "a removed fallback hands over its open alerts only to an external target: the target %s",
   (_, logs, isMoved) => {
     const { moves } = release(fallbackOf("ops", "pager"), logs);
     expect(moves).toEqual(isMoved ? [["a", true, undefined]] : []);
@@ -81,19 +81,16 @@ test.each([
   ["another target", fallbackOf("ops", "chat", "rack"), []],
   ["other groups", fallbackOf("ops", "pager", "host"), []],
   ["no groups", fallbackOf("ops", "pager"), []],
-])(
-  "a fallback with %s takes back only the open alerts of its own incidents",
-  (_, fallback, ids) => {
-    const [{ key }] = release(fallbackOf("ops", "pager", "rack")).opened;
-    const left = { groupId: "rack=7", tags: { rack: "7" } };
-    const records = recordsOf({ ...left, id: "a", isUnsure: true }, { ...left, id: "resolved" });
-    const formers = new Map([["t", new Map([[key, { handler: { log: { records } } }]])]]);
-    const moves = [];
-    claimFallback(
-      { formers },
-      { contacts: { move: ({ id }, to) => moves.push([id, to]) } },
-      fallback,
-    );
-    expect(moves).toEqual(ids.map((id) => [id, fallback]));
-  },
-);
+])("a fallback with %s reclaims only the open alerts of its own incidents", (_, fallback, ids) => {
+  const [{ key }] = release(fallbackOf("ops", "pager", "rack")).opened;
+  const left = { groupId: "rack=7", tags: { rack: "7" } };
+  const records = recordsOf({ ...left, id: "a", isUnsure: true }, { ...left, id: "resolved" });
+  const formers = new Map([["t", new Map([[key, { handler: { log: { records } } }]])]]);
+  const moves = [];
+  claimFallback(
+    { formers },
+    { contacts: { move: ({ id }, to) => moves.push([id, to]) } },
+    fallback,
+  );
+  expect(moves).toEqual(ids.map((id) => [id, fallback]));
+});

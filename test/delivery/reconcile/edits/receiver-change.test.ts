@@ -86,12 +86,15 @@ test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
   ],
   ["another phone number", twilio({ call: "+15005550101" }), twilio({ call: "+15005550102" })],
   ["other people", mail("a@example.com"), mail("b@example.com")],
-])("%s is another receiver", async (_, before, now) => {
-  expect(await changed(before, now)).toEqual([
-    `OK ${JSON.stringify(before.options ?? {})}`,
-    `CRITICAL ${JSON.stringify(now.options ?? {})}`,
-  ]);
-});
+])(
+  "changing to %s resolves the alert at the old receiver and sends it to the new one",
+  async (_, before, now) => {
+    expect(await changed(before, now)).toEqual([
+      `OK ${JSON.stringify(before.options ?? {})}`,
+      `CRITICAL ${JSON.stringify(now.options ?? {})}`,
+    ]);
+  },
+);
 
 test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
   ["another token", { kind: "alerta" }, { kind: "alerta", options: { token: "new" } }],
@@ -116,11 +119,11 @@ test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
     { kind: "exec", options: { prog: "a" } },
     { kind: "exec", options: { prog: "b" } },
   ],
-])("%s leaves the receiver as it is", async (_, before, now) => {
+])("changing to %s counts as the same receiver, and sends nothing", async (_, before, now) => {
   expect(await changed(before, now)).toEqual([]);
 });
 
-test("a receiver that another handler notifies gets neither an end nor a second begin", async () => {
+test("a receiver that another handler also notifies gets neither a recovery nor a duplicate alert", async () => {
   expect(await changed(A, B, [A])).toEqual(['CRITICAL {"url":"https://b.example"}']);
   expect(await changed(A, B, [B])).toEqual(['OK {"url":"https://a.example"}']);
 });

@@ -60,18 +60,42 @@ function begin(match = "", owed = new MemoryDatabase()) {
 
 describe("when a silence ends", () => {
   test.each<[string, string, readonly Level[], readonly Level[], readonly Level[]]>([
-    ["the problem that began during it is told once", "", [], [WARNING, CRITICAL], [CRITICAL]],
-    ["a problem that came and went is not", "", [], [CRITICAL, OK], []],
-    ["what was told before is not repeated", "", [CRITICAL], [OK, CRITICAL], [CRITICAL]],
-    ["the recovery is told after its problem", "", [CRITICAL], [CRITICAL, OK], [CRITICAL, OK]],
     [
-      "repeats that match refuses do not end it",
+      "an alert that began during the silence is sent once",
+      "",
+      [],
+      [WARNING, CRITICAL],
+      [CRITICAL],
+    ],
+    ["an alert that fired and resolved during the silence is not sent", "", [], [CRITICAL, OK], []],
+    [
+      "a level that was sent before the silence is not sent again",
+      "",
+      [CRITICAL],
+      [OK, CRITICAL],
+      [CRITICAL],
+    ],
+    [
+      "the recovery of an alert that was sent earlier is sent",
+      "",
+      [CRITICAL],
+      [CRITICAL, OK],
+      [CRITICAL, OK],
+    ],
+    [
+      "the deferred event is sent although `match` rejected its repeats",
       "changed() == TRUE",
       [],
       [CRITICAL, CRITICAL],
       [CRITICAL],
     ],
-    ["a newer event that match refuses ends it", "level() >= WARNING", [], [CRITICAL, INFO], []],
+    [
+      "the deferred event is dropped if `match` rejects a newer level",
+      "level() >= WARNING",
+      [],
+      [CRITICAL, INFO],
+      [],
+    ],
   ])("%s", async (_, match, before, during, expected) => {
     const { service, raise, pass, told, owed } = begin(match);
     await raise(...before);
@@ -107,7 +131,7 @@ describe("when a silence ends", () => {
   });
 
   test.each(["", "changed() == TRUE"])(
-    "an alert is told after the recovery before it, which the receiver has not taken yet; match: %p",
+    "an alert is sent after the preceding recovery, which is still in flight; match: %p",
     async (match) => {
       const { service, fake, raise, pass, told } = begin(match);
       await pass(HOUR_MS - 2_000);
@@ -130,7 +154,7 @@ describe("when a silence ends", () => {
     [[WARNING], INFO, CRITICAL, WARNING],
     [[CRITICAL], WARNING, OK, CRITICAL],
   ])(
-    "a return to the level that the receiver knows is a change while another level is being sent: %j",
+    "a return to the last sent level counts as a change while another level is being sent: %j",
     async (before, silenced, slow, back) => {
       const { service, fake, raise, pass, told } = begin("changed() == TRUE");
       await raise(...before);
@@ -150,7 +174,7 @@ describe("when a silence ends", () => {
     },
   );
 
-  test("an older event that another member brings afterwards is followed by the recovery", async () => {
+  test("an older firing event that arrives from another member is sent, followed by the recovery", async () => {
     const { ownership, service, raise, pass, told } = begin();
     service.silences.put(silence);
     await raise(CRITICAL, OK);
@@ -164,7 +188,7 @@ describe("when a silence ends", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
-  test("it is sent after a restart, too", async () => {
+  test("the deferred event is sent, even after a restart", async () => {
     const first = begin();
     first.service.silences.put(silence);
     await first.raise(CRITICAL);
@@ -189,7 +213,7 @@ describe("when a silence ends", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("a return to the known level is sent when a crash interrupted the event before it", async () => {
+  test("a return to the last sent level is sent if a crash interrupted the previous event", async () => {
     const first = begin("changed() == TRUE");
     await first.raise(WARNING);
     first.service.silences.put(silence);
@@ -215,7 +239,7 @@ describe("when a silence ends", () => {
   });
 
   test.each(["newest", "all"] as const)(
-    "it is told after a restart while another handler still waits for the event; keep: %s",
+    "the deferred event is sent after a restart while it is still pending for another handler; keep: %s",
     async (keep) => {
       const first = begin();
       first.service.handlers.set(spec({ keep }));
@@ -248,7 +272,7 @@ describe("when a silence ends", () => {
   });
 
   test.each([[{}], [{ keep: "all" }]] as const)(
-    "it is told though the silence was longer than a week: %j",
+    "the deferred event is sent even if the silence lasted longer than a week: %j",
     async (how) => {
       const { service, raise, pass, told } = begin();
       service.handlers.set(spec(how));
@@ -266,7 +290,7 @@ describe("when a silence ends", () => {
 });
 
 describe("a handler that is deleted and defined again", () => {
-  test.each([[{}], [{ keep: "all" }]] as const)("sends what waited for it: %j", async (how) => {
+  test.each([[{}], [{ keep: "all" }]] as const)("sends its deferred events: %j", async (how) => {
     const { service, fake, raise, pass, told } = begin();
     service.handlers.set(spec(how));
     fake.answer = async () => ({ kind: "retry", error: "503" });
@@ -281,7 +305,7 @@ describe("a handler that is deleted and defined again", () => {
   });
 
   test.each([[{}], [{ keep: "all" }]] as const)(
-    "does not leave its receiver with an alert that ended meanwhile: %j",
+    "sends the recovery of an alert that resolved meanwhile, after a failed notification: %j",
     async (how) => {
       const { service, fake, raise, pass, told } = begin();
       service.handlers.set(spec(how));
@@ -299,7 +323,7 @@ describe("a handler that is deleted and defined again", () => {
   );
 
   test.each([[{}], [{ keep: "all" }], [{ after: "1s" }]] as const)(
-    "tells the end of an alert that it notified of before: %j",
+    "sends the recovery of an alert that it sent before the deletion: %j",
     async (how) => {
       const { service, raise, pass, told } = begin();
       service.handlers.set(spec(how));
@@ -317,7 +341,7 @@ describe("a handler that is deleted and defined again", () => {
   );
 
   test.each([[{}], [{ keep: "all" }], [{ after: "1s" }]] as const)(
-    "tells of alerts that began or changed meanwhile, and of no others: %j",
+    "sends only the alerts that began or changed meanwhile: %j",
     async (how) => {
       const { service, fake, pass } = begin("level() != INFO");
       const raise = (id: string, level: Level, second: number) =>
@@ -340,7 +364,7 @@ describe("a handler that is deleted and defined again", () => {
   test.each([
     ["deleted first", ["remove", "set"]],
     ["defined first", ["set", "remove"]],
-  ] as const)("sends it under another ID, too: %s", async (_, steps) => {
+  ] as const)("sends its deferred events even under a new ID: %s", async (_, steps) => {
     const { service, fake, raise, pass, told } = begin();
     fake.answer = async () => ({ kind: "retry", error: "503" });
     await raise(CRITICAL);
@@ -354,7 +378,7 @@ describe("a handler that is deleted and defined again", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("sends what was under way when it was deleted and failed afterwards", async () => {
+  test("resends a notification that was in flight at the deletion and then failed", async () => {
     const { service, fake, raise, pass, told } = begin();
     const { promise, resolve } = Promise.withResolvers<Outcome>();
     fake.answer = () => promise;
@@ -381,7 +405,7 @@ test("a firing alert is sent however long its receiver was down", async () => {
   expect(told()).toEqual([CRITICAL]);
 });
 
-test("what failed before a silence waits for the end of the silence, and the queue says so", async () => {
+test("a failed notification that is then silenced is reported as waiting for the silence", async () => {
   const { service, fake, raise } = begin();
   fake.answer = async () => ({ kind: "retry", error: "503" });
   await raise(CRITICAL);
@@ -419,7 +443,7 @@ describe("a member that was removed from its cluster", () => {
     expect(told()).toEqual([WARNING, CRITICAL]);
   });
 
-  test("sends nothing from that period when it joins a cluster that has sent it", async () => {
+  test("does not send events from that period after it rejoins a cluster", async () => {
     const { service, raise, pass, told } = begin();
     service.setSuspended(true, "removed");
     await raise(CRITICAL);
@@ -430,7 +454,7 @@ describe("a member that was removed from its cluster", () => {
     expect(told()).toEqual([WARNING]);
   });
 
-  test("goes on with what members divide among them, which nobody else has seen", async () => {
+  test("still sends the events of partitioned tasks, which no other member has seen", async () => {
     const { service, fake } = begin();
     service.setSuspended(true, "removed");
     service.publish(event({ isDivided: true }), "cluster");
@@ -439,7 +463,7 @@ describe("a member that was removed from its cluster", () => {
   });
 });
 
-describe("a receiver that refuses", () => {
+describe("a receiver that rejects notifications", () => {
   test("gets the newest event when it accepts events again", async () => {
     const { fake, raise, pass, told } = begin();
     fake.answer = async () => ({ kind: "rejected", error: "401" });
@@ -452,7 +476,7 @@ describe("a receiver that refuses", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("is asked ever more seldom", async () => {
+  test("is retried with an increasing backoff", async () => {
     const { fake, raise, clock } = begin();
     fake.answer = async () => ({ kind: "rejected", error: "401" });
     await raise(CRITICAL);
@@ -466,7 +490,7 @@ describe("a receiver that refuses", () => {
     expect(fake.sent.length).toBeLessThan(70);
   });
 
-  test("for one event gets all the others", async () => {
+  test("for one alert still gets all other alerts", async () => {
     const { fake, service, pass } = begin();
     fake.answer = async ({ event: { id } }) =>
       id === "bad" ? { kind: "rejected", error: "400" } : SENT;
@@ -518,7 +542,7 @@ describe.each([[{}], [{ keep: "all" }]] as const)(
       };
     }
 
-    test("follow within seconds when it accepts them again", async () => {
+    test("are sent within seconds once it accepts them again", async () => {
       const { goOn, arrived, requests, failOnly } = await overload();
       failOnly(() => false);
       // Those that were tried last have a pause of eight seconds.
@@ -526,13 +550,13 @@ describe.each([[{}], [{ keep: "all" }]] as const)(
       expect([arrived(), requests()]).toEqual([200, 200]);
     });
 
-    test("are tried one at a time while it refuses them", async () => {
+    test("are retried one at a time while it rejects them", async () => {
       const { goOn, requests } = await overload();
       await goOn(10_000);
       expect(requests()).toBe(10_000 / RECONCILE_TICK_MS);
     });
 
-    test("do not wait for a few among them that it never accepts", async () => {
+    test("are not delayed by the few that it always rejects", async () => {
       const { goOn, arrived, failOnly } = await overload();
       failOnly((id) => /^late\d*7$/.test(id));
       await goOn(30_000);
@@ -541,14 +565,14 @@ describe.each([[{}], [{ keep: "all" }]] as const)(
   },
 );
 
-describe("a service that is switched on after hours", () => {
+describe("a service that is enabled after a long time", () => {
   test.each([
     ["the newest", "rejected", {}],
     ["all", "rejected", { keep: "all" }],
     ["together", "rejected", { group: { wait: "1ms", interval: "1ms" } }],
     ["the newest, of a receiver that was not found", "retry", {}],
     ["all, of a receiver that was not found", "retry", { keep: "all" }],
-  ] as const)("gets what waited at once: %s", async (_, kind, more) => {
+  ] as const)("gets its deferred events at once: %s", async (_, kind, more) => {
     const { service, fake, pass } = begin();
     service.handlers.set(spec(more));
     fake.answer = async () => ({ kind, error: "service is not enabled" });
@@ -579,13 +603,13 @@ test("after a crash that lost the state, the deferred event is the current state
   expect(service.topics.event(topic, id)?.level).toBe(CRITICAL);
 });
 
-describe("more events at once than a handler's queue takes", () => {
+describe("more simultaneous events than a handler's queue holds", () => {
   const NAMES = Array.from({ length: 100 }, (_, i) => `host${i}`);
 
   test.each([
     ["the newest", false],
     ["all", true],
-  ])("are all sent, none twice, where it wants %s", async (_, all) => {
+  ])("are each sent exactly once if the handler keeps %s", async (_, all) => {
     const fake = new FakeKind();
     const { service, clock } = bench([fake.kind()], {
       limits: { waitingMax: 10 },
@@ -612,7 +636,7 @@ describe("more events at once than a handler's queue takes", () => {
   });
 });
 
-describe("a script whose handlers change their places", () => {
+describe("a script whose handlers are reordered or replaced", () => {
   const TOPIC = "main:x:alert2";
 
   async function change(before: readonly string[], after: readonly string[]) {
@@ -650,7 +674,7 @@ describe("a script whose handlers change their places", () => {
     ["another one in its place", ["a"], ["b"], "a: 1, b: 1"],
     ["the other order", ["a", "b"], ["b", "a"], "a: 1, b: 1"],
     ["nothing new", ["a", "b"], ["a", "b"], "a: 1, b: 1"],
-  ])("still notifies each: %s", async (_, before, after, told) => {
+  ])("sends a deferred event to the right handlers: %s", async (_, before, after, told) => {
     expect(await change(before, after)).toBe(told);
   });
 });

@@ -9,7 +9,7 @@ import { resendEvent } from "#ownership/dedup/resend-event.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { bench, event } from "../../../alert/support.ts";
 
-test("an event that another owner brings as it was raised is the one that failed here", () => {
+test("a failed event is queued once, even if it is resent or arrives again from another owner", () => {
   const owed = new OrderedRetryQueue({
     clock: bench([]).clock,
     log: silentLog,

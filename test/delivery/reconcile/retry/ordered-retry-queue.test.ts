@@ -133,7 +133,7 @@ describe("every event is sent in order", () => {
     expect(told()).toEqual(["1", "2", "3"]);
   });
 
-  test("after a crash that left a later event unattempted", async () => {
+  test("after a crash that happened before a later event was attempted", async () => {
     const first = begin();
     first.silence(3600);
     await first.raise(WARNING);
@@ -145,7 +145,7 @@ describe("every event is sent in order", () => {
   });
 });
 
-test("a handler that switches to the newest event only gets the current state and nothing older", async () => {
+test("a handler that switches to `keep: newest` sends only the current state", async () => {
   const { fake, raise, pass, service } = begin();
   fake.answer = async () => ({ kind: "retry", error: "503" });
   for (const level of [WARNING, CRITICAL, OK, CRITICAL]) await raise(level);
