@@ -126,7 +126,7 @@ const digests = (sites: Sites): Set<string> =>
   new Set(sites.all.map(({ replication }) => replication.digest));
 
 describe("a full disk", () => {
-  test("refuses edits as often as they are made, and changes nothing", async () => {
+  test("rejects every edit, even a repeated one, and changes nothing", async () => {
     const sites = new Sites(1);
     const { replication, store } = sites.site(1);
     await replication.create(spec("old"), false);
@@ -142,7 +142,7 @@ describe("a full disk", () => {
     expect(again.ids).toEqual(["t/new", "t/old"]);
   });
 
-  test("of an owner is reported to the creator of a handler, however often it is pushed, and stores it when there is space", async () => {
+  test("on an owner is reported to the handler's creator, and the owner stores the handler once it has space", async () => {
     const sites = new Sites(2);
     await sites.link();
     const makeRoom = fill(sites.site(2));
@@ -158,7 +158,7 @@ describe("a full disk", () => {
 });
 
 describe("edits", () => {
-  test("a handler made on one member is attached on all before the answer", async () => {
+  test("a handler created on one member is attached on all members before the response", async () => {
     const sites = new Sites(3);
     expect(await sites.site(2).replication.create(spec("h"), false)).toEqual({ kind: "done" });
     for (const site of sites.all) {
@@ -168,7 +168,7 @@ describe("edits", () => {
     expect(digests(sites).size).toBe(1);
   });
 
-  test("every field goes through, unknown options and large numbers included", async () => {
+  test("every field is replicated and stored, including unknown options and large numbers", async () => {
     const sites = new Sites(2);
     const full = spec("h", {
       match: 'level() == CRITICAL AND "host" =~ /a|b/',
@@ -195,12 +195,12 @@ describe("edits", () => {
 
   test.each([
     [
-      "a handler that exists",
+      "an ID that already exists",
       (site: Site) => site.replication.create(spec("h"), false),
       'cannot register handler, handler with ID "h" already exists',
     ],
     [
-      "a kind that does not",
+      "an unknown kind",
       (site: Site) => site.replication.create(spec("n", { kind: "bogus" }), false),
       'unsupported action kind "bogus"',
     ],
@@ -210,11 +210,11 @@ describe("edits", () => {
       'cannot register handler, handler with ID "k" already exists',
     ],
     [
-      "a handler that is not there",
+      "an unknown handler",
       (site: Site) => site.replication.replace("t", "nope", spec("nope"), false),
       'unknown handler: "nope"',
     ],
-  ])("%s is refused and nothing changes", async (_title, edit, error) => {
+  ])("an edit with %s is rejected, and nothing changes", async (_title, edit, error) => {
     const sites = new Sites(2);
     await sites.site(1).replication.create(spec("h"), false);
     await sites.site(1).replication.create(spec("k"), false);
@@ -223,7 +223,7 @@ describe("edits", () => {
     expect(digests(sites)).toEqual(before);
   });
 
-  test("a handler that says what a member does not know is refused, and that member is named", async () => {
+  test("a handler that uses a feature that a member lacks is rejected, and the error names that member", async () => {
     const sites = new Sites(3);
     sites.site(3).member.words = 0;
     sites.join([1, 2, 3]);
@@ -238,7 +238,7 @@ describe("edits", () => {
     expect(sites.site(2).attached.get("t/h")).toEqual(spec("h"));
   });
 
-  test("what all knew when it was defined can be changed after one has gone back to an earlier release", async () => {
+  test("an existing handler can be edited after a member is downgraded to a release that lacks its kind", async () => {
     const sites = new Sites(2);
     const { replication } = sites.site(1);
     await replication.create(spec("h", { kind: "ntfy" }), false);
@@ -248,7 +248,7 @@ describe("edits", () => {
     expect(await replication.replace("t", "h", now, false)).toEqual({ kind: "done" });
   });
 
-  test("by force a member that is away is not asked what it knows", async () => {
+  test("a forced edit skips the capability check for a member that is down", async () => {
     const sites = new Sites(2);
     sites.site(2).member.words = 0;
     sites.site(1).member.join("cluster", [1, 2], { 2: "dead" });
@@ -258,7 +258,7 @@ describe("edits", () => {
     expect(await replication.create(ntfy, true)).toEqual({ kind: "done" });
   });
 
-  test("an equal definition makes no new version and is not attached again", async () => {
+  test("an identical definition creates no new version, and is not attached again", async () => {
     const sites = new Sites(2);
     await sites.site(1).replication.create(spec("h"), false);
     const before = digests(sites);
@@ -271,28 +271,33 @@ describe("edits", () => {
   });
 });
 
-describe("the gate on live owners", () => {
+describe("the check that all owners are alive", () => {
   test.each([
     ["left", "left"],
     ["dead", "failed"],
     ["leaving", "leaving"],
     ["suspect", "suspect"],
     ["alive", "suspect"],
-  ] as const)("an owner that is %s refuses every edit, with status %s", async (status, shown) => {
-    const sites = new Sites(3);
-    await sites.site(1).replication.create(spec("h"), false);
-    sites.site(3).member.reachable = false;
-    sites.site(1).member.join("cluster", [1, 2, 3], { 3: status });
-    const error = `could not verify liveness of topic owners: status of ${memberId(3)} is ${shown}`;
-    const refused = { kind: "refused", error, code: "owner-unreachable" } as const;
-    const { replication } = sites.site(1);
-    expect(await replication.create(spec("n"), false)).toEqual(refused);
-    expect(await replication.replace("t", "h", spec("h", { match: "x" }), false)).toEqual(refused);
-    expect(await replication.delete("t", "h", false)).toEqual(refused);
-    expect(sites.site(2).ids).toEqual(["t/h"]);
-  });
+  ] as const)(
+    "every edit is rejected while an owner is %s, and the error shows the status %s",
+    async (status, shown) => {
+      const sites = new Sites(3);
+      await sites.site(1).replication.create(spec("h"), false);
+      sites.site(3).member.reachable = false;
+      sites.site(1).member.join("cluster", [1, 2, 3], { 3: status });
+      const error = `could not verify liveness of topic owners: status of ${memberId(3)} is ${shown}`;
+      const refused = { kind: "refused", error, code: "owner-unreachable" } as const;
+      const { replication } = sites.site(1);
+      expect(await replication.create(spec("n"), false)).toEqual(refused);
+      expect(await replication.replace("t", "h", spec("h", { match: "x" }), false)).toEqual(
+        refused,
+      );
+      expect(await replication.delete("t", "h", false)).toEqual(refused);
+      expect(sites.site(2).ids).toEqual(["t/h"]);
+    },
+  );
 
-  test("force skips it, and the absent owner learns of the edit when it returns", async () => {
+  test("a forced edit skips the check, and the absent owner gets the edit when it returns", async () => {
     const sites = new Sites(3);
     sites.site(3).member.reachable = false;
     expect(await sites.site(1).replication.create(spec("h"), true)).toEqual({ kind: "done" });
@@ -305,7 +310,7 @@ describe("the gate on live owners", () => {
     expect(digests(sites).size).toBe(1);
   });
 
-  test("a forced edit waits for the live members, but not for long", async () => {
+  test("a forced edit waits for the live members only for a limited time", async () => {
     const sites = new Sites(3);
     sites.site(3).member.handle("push-handlers", () => new Promise(() => {}));
     let isDone = false;
@@ -320,7 +325,7 @@ describe("the gate on live owners", () => {
     expect(isDone).toBe(true);
   });
 
-  test("a member that is no owner may be down", async () => {
+  test("an edit succeeds while a member that is not an owner is down", async () => {
     const sites = new Sites(4, 2);
     const rankings = new Rankings();
     rankings.update(sites.site(1).member.view(), new Set());
@@ -341,7 +346,7 @@ describe("the gate on live owners", () => {
 });
 
 describe("repair", () => {
-  test("an edit that was missed arrives with the next sync, a deletion too", async () => {
+  test("missed edits and deletions arrive with the next sync", async () => {
     const sites = new Sites(2);
     await sites.site(1).replication.create(spec("h"), false);
     await sites.site(1).replication.create(spec("k"), false);
@@ -365,7 +370,7 @@ describe("repair", () => {
     expect(sites.site(2).ids).toEqual(["t/h"]);
   });
 
-  test("concurrent edits end equal everywhere, and the loser is logged with both members", async () => {
+  test("concurrent edits converge on all members, and the losing edit is logged with both members' IDs", async () => {
     const sites = new Sites(3);
     await sites.site(1).replication.create(spec("h"), false);
     for (const site of sites.all) site.member.reachable = false;
@@ -392,7 +397,7 @@ describe("repair", () => {
     expect(digests(sites).size).toBe(1);
   });
 
-  test("random edits on members that come and go end in equal tables", async () => {
+  test("handler tables converge after random edits on members that disconnect and reconnect", async () => {
     for (let seed = 1; seed <= 10; seed++) {
       const random = new SeededRandom(seed);
       const sites = new Sites(3);
@@ -419,7 +424,7 @@ describe("repair", () => {
 });
 
 describe("joining and leaving", () => {
-  test("handlers are merged, the cluster's wins, and the replaced one is logged without its content", async () => {
+  test("a join merges handlers, the cluster's version wins a conflict, and the replaced one is logged without its content", async () => {
     const sites = new Sites(1);
     const other = new Site(sites.network.add(2), sites.clock);
     sites.all.push(other);
@@ -448,7 +453,7 @@ describe("joining and leaving", () => {
     expect(JSON.stringify(replaced)).not.toContain("match");
   });
 
-  test("what the cluster once deleted does not take a newcomer's handler of that name", async () => {
+  test("an earlier deletion in the cluster does not remove a joining member's handler with the same ID", async () => {
     const sites = new Sites(1);
     const other = new Site(sites.network.add(2), sites.clock);
     sites.all.push(other);
@@ -472,7 +477,7 @@ describe("joining and leaving", () => {
     expect(sites.site(1).ids).toEqual(["t/h"]);
   });
 
-  test("what a member deletes whose clock is days behind does not come back by one that was away", async () => {
+  test("a handler deleted by a member whose clock is days behind is not restored by a member that was away", async () => {
     const sites = new Sites(3, 0, 8 * DAY);
     await sites.site(1).replication.create(spec("h"), false);
     expect(sites.site(3).ids).toEqual(["t/h"]);
@@ -536,7 +541,7 @@ describe("joining and leaving", () => {
 });
 
 describe("a member that was added", () => {
-  test("is waited for until its table equals the adder's", async () => {
+  test("is awaited until its handler table equals that of the member that added it", async () => {
     const sites = new Sites(2);
     const [a, b] = [sites.site(1), sites.site(2)];
     b.member.reachable = false;
@@ -555,7 +560,7 @@ describe("a member that was added", () => {
     expect(synced).toContain(memberId(2));
   });
 
-  test("is given up when that takes too long", async () => {
+  test("is no longer awaited after the timeout", async () => {
     const sites = new Sites(2);
     sites.site(2).member.reachable = false;
     const equal = sites.site(1).replication.untilEqual(memberId(2), 500);

@@ -119,7 +119,7 @@ async function run(seed: number): Promise<void> {
   }
 }
 
-test("events that are over go everywhere, and none comes back", async () => {
+test("resolved events are eventually removed from all members, and none reappears", async () => {
   for (const seed of seeds(10, 200)) await run(seed);
 });
 

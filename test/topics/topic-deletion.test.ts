@@ -104,7 +104,7 @@ const SKEWS = [0, 5_000, -5_000, 59_000, -59_000, 3_600_000, -3_600_000];
 
 describe("a deletion", () => {
   test.each(SKEWS)(
-    "clocks %i ms apart: events raised after it are taken everywhere",
+    "with clocks %i ms apart, all members accept events that are raised after the deletion",
     async (skew) => {
       const { a, b } = sites(skew);
       for (const site of [a, b]) site.take(a.raise("old"));
@@ -129,7 +129,7 @@ describe("a deletion", () => {
     },
   );
 
-  test("an event raised before it that comes later is discarded and counted", async () => {
+  test("an event that was raised before the deletion and arrives after it is discarded and counted", async () => {
     const { a, b } = sites(-5_000);
     const [late, other] = [b.raise("late"), a.raise("other")];
     await a.replication.deleteTopic("t");
@@ -139,7 +139,7 @@ describe("a deletion", () => {
     expect([a.topics.discarded(), b.topics.discarded()]).toEqual([2, 2]);
   });
 
-  test("an event raised after it that comes first outlives its arrival", async () => {
+  test("an event that was raised after the deletion is kept, even if it arrives first", async () => {
     const { a, b, link } = sites(0);
     b.take(b.raise("old"));
     b.member.reachable = false;
@@ -153,7 +153,7 @@ describe("a deletion", () => {
   });
 
   test.each([5_000, -5_000])(
-    "what was there before it goes, though its member's clock was %i ms ahead",
+    "removes earlier events, even if their member's clock was %i ms ahead",
     async (skew) => {
       const { a, b, link } = sites(skew);
       b.take(b.raise("old"));
@@ -189,14 +189,14 @@ describe("a deletion", () => {
     expect(again.take(again.raise("new"))).toBe(true);
   });
 
-  test("events without stamps, of members of an earlier release, are taken as before", async () => {
+  test("unstamped events from members of an earlier release are still accepted", async () => {
     const { a, b } = sites(0);
     await a.replication.deleteTopic("t");
     await promises();
     for (const site of [a, b]) expect(site.take({ ...sampleAlert, id: "old release" })).toBe(true);
   });
 
-  test("on a member alone leaves no trace and stamps nothing", async () => {
+  test("on a standalone member leaves no tombstone, and later events are accepted", async () => {
     const member = new FakeNetwork().add(1);
     const site = new Site(member, 0);
     site.take(site.raise("a"));

@@ -226,7 +226,7 @@ describe("states of two members", () => {
 
   test.each<[string, EventState, EventState, boolean]>([
     ["the later time wins", state("i", 1, 3), state("i", 2, 0), true],
-    ["the earlier one does not", state("i", 2, 0), state("i", 1, 3), false],
+    ["a state with an earlier time is ignored", state("i", 2, 0), state("i", 1, 3), false],
     ["at the same time the higher level wins", state("i", 1, 1), state("i", 1, 2), true],
     ["the same state changes nothing", state("i", 1, 1), state("i", 1, 1), false],
   ])("%s", (_title, mine, theirs, taken) => {
@@ -342,7 +342,7 @@ describe("a large topic of which a few alerts have changed", () => {
     return { a, b, fetched };
   }
 
-  test("costs a few states for each change", async () => {
+  test("transfers only a few states for each change", async () => {
     expect(await outdated().fetched()).toBeLessThan(10 * CHANGES);
   });
 

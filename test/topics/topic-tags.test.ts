@@ -13,19 +13,19 @@ const late = stateOf(event({ id: "c", dataTime: { ms: 900_000, ns: 1 } }));
 const states = [tagged, untagged, late];
 const wire = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 
-test.each(states)("a stored state is read as it was", (state) => {
+test.each(states)("a stored state survives encoding and decoding", (state) => {
   const row = { topic: "t", state };
   expect(topicEvents.decode(topicEvents.encode(row))).toEqual(row);
 });
 
-test("members exchange them", () => {
+test("tags are included in the states that members exchange", () => {
   const answer = syncTopic.parseAnswer(wire(encodeSyncTopicResponse({ states, next: "" })));
   expect(answer.states).toEqual(states);
   const read = { known: true, topics: [], states };
   expect(readTopics.parseAnswer(wire(encodeReadResponse(read)))).toEqual(read);
 });
 
-test("a member of an earlier release reports none", () => {
+test("states from a member of an earlier release have no tags", () => {
   const { tags: _tags, ...earlier } = wire(
     encodeReadResponse({ known: true, topics: [], states }),
   ) as {
