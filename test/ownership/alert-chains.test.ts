@@ -11,7 +11,7 @@ const step = fc.record({
   level: fc.constantFrom(0, 3),
 });
 
-test("each event is linked to its neighbors in a sorted array of its alert's events", () => {
+test("each event is linked to the previous and the next event of its alert, in sorted order", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: "max" }), (steps) => {
       const chains = new AlertChains();

@@ -134,7 +134,7 @@ const NOTICES: readonly (readonly [PeerMessage, string])[] = [
   [{ kind: "want", topic: "t", id: "i", stamp }, '["want","t","i",[5,6,3]]'],
 ];
 
-test("the bytes of notices do not change", () => {
+test("the wire format of peer messages does not change", () => {
   for (const [notice, expected] of NOTICES) {
     expect(JSON.stringify(encodePeerMessage(notice))).toBe(expected);
     expect(readPeerMessage(JSON.parse(expected))).toEqual(notice);
@@ -152,7 +152,7 @@ test("the retry count that older releases send is ignored", () => {
   expect(readPeerMessage(JSON.parse(said))).toEqual({ ...read, never: [] });
 });
 
-test("a batch and a page of completions survive the wire", () => {
+test("a batch and a page of completions survive encoding and decoding", () => {
   const batch = { notices: NOTICES.map(([notice]) => notice), events: [sampleAlert] };
   expect(deliverAlerts.parseRequest(wire(encodeBatch(batch)))).toEqual(batch);
   const said = { notices: [], events: [sampleAlert, sampleAlert, sampleAlert] };
@@ -205,7 +205,7 @@ test("a batch keeps the unfinished handlers of its events", () => {
   expect(deliverAlerts.parseRequest(wire(encodeBatch(batch)))).toEqual(batch);
 });
 
-test.each([["h"], [["h"]], [[[5]]], [{}]])("a batch with only = %j is refused", (only) => {
+test.each([["h"], [["h"]], [[[5]]], [{}]])("a batch with only = %j is rejected", (only) => {
   const batch = { notices: [], events: [JSON.parse(EVENT)], only };
   expect(() => deliverAlerts.parseRequest(batch)).toThrow(WireError);
 });
@@ -219,7 +219,7 @@ test("stored rows are read back unchanged", () => {
   expect(alertCompletions.decode(alertCompletions.encode(row))).toEqual(row);
 });
 
-test("the bytes of a handler do not change", () => {
+test("the wire format of a handler does not change", () => {
   const definition = {
     key: handlerKey("t", "h"),
     value: { id: "h", topic: "t", kind: "post", match: "", options: { url: "u", new: [1] } },
@@ -233,7 +233,7 @@ test("the bytes of a handler do not change", () => {
   expect(readHandler(JSON.parse(expected))).toEqual(definition);
 });
 
-test("the bytes of a cluster task do not change", () => {
+test("the wire format of a cluster task does not change", () => {
   const version = { counter: 3, member: memberId(1) };
   const definition = { key: "task/t", value: { id: "t", run: "r", new: [1] }, version, at: 5 };
   const expected =
@@ -245,21 +245,21 @@ test("the bytes of a cluster task do not change", () => {
 const event = (more: Record<string, unknown>): unknown => ({ ...JSON.parse(EVENT), ...more });
 
 test.each([
-  ["no object", 5],
+  ["a number instead of an object", 5],
   ["no topic", event({ topic: undefined })],
-  ["a level that is none", event({ level: 4 })],
-  ["a time that is none", event({ time: "now" })],
-  ["tags that are no texts", event({ tags: { a: 1 } })],
+  ["an invalid level", event({ level: 4 })],
+  ["an invalid time", event({ time: "now" })],
+  ["tags that are not strings", event({ tags: { a: 1 } })],
   ["fields that are a list", event({ fields: [] })],
   ["no hops", event({ hops: null })],
   ["a bad big integer", event({ fields: { a: { $i: "x" } } })],
-  ["a stamp that is none", event({ raisedAt: -1, raisedBy: memberId(1) })],
-  ["a stamp of nobody", event({ raisedAt: 5, raisedBy: "m1" })],
-  ["a predecessor that is no object", event({ previous: 5 })],
+  ["an invalid stamp", event({ raisedAt: -1, raisedBy: memberId(1) })],
+  ["a stamp with an invalid member ID", event({ raisedAt: 5, raisedBy: "m1" })],
+  ["a predecessor that is not an object", event({ previous: 5 })],
   ["a predecessor without a time", event({ previous: { level: 2 } })],
   ["a predecessor with an invalid time", event({ previous: { ...previous, time: { ms: "4" } } })],
   ["a predecessor with an invalid level", event({ previous: { ...previous, level: 4 } })],
-])("an event with %s is refused", (_title, input) => {
+])("an event with %s is rejected", (_title, input) => {
   expect(() => readAlert(input)).toThrow(WireError);
 });
 
@@ -273,11 +273,11 @@ test.each([
   [["unknown"]],
   [[]],
   [{}],
-])("notice %p is refused", (input) => {
+])("the peer message %p is rejected", (input) => {
   expect(() => readPeerMessage(input)).toThrow(WireError);
 });
 
-test("any JSON is read or refused with a WireError, by every call", () => {
+test("every call either parses arbitrary JSON or throws a WireError", () => {
   fc.assert(
     fc.property(fc.jsonValue(), (input) => {
       for (const call of CALLS) {
@@ -301,6 +301,6 @@ test.each([
   [{ boot: "1", after: 0, upTo: 0, topics: [["main:t:alert2"]] }],
   [{ boot: "1", after: 0, upTo: 0, topics: [["main:t:alert2", "ff", "x"]] }],
   [{ boot: "1", after: 0, upTo: 0, topics: {} }],
-])("announcement %p is refused", (input) => {
+])("the announcement %p is rejected", (input) => {
   expect(() => announceInline.parseRequest(input)).toThrow(WireError);
 });

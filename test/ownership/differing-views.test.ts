@@ -31,7 +31,7 @@ test("a returning first owner waits for a member that is slow to connect", async
   expect(cluster.sent()).toEqual([0]);
 });
 
-test("a deferral holds for a member that already counts a returning owner", async () => {
+test("a member that already counts a returning owner does not send an event that the first owner deferred", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
   first.rpc.tell(third.rpc.id, "refused");
   cluster.silence(DELAY_MS, [first]);
@@ -42,7 +42,7 @@ test("a deferral holds for a member that already counts a returning owner", asyn
   expect([cluster.sent(first), cluster.sent(second)]).toEqual([[0], []]);
 });
 
-test("a pass that arrives before the handlers are synced is not lost", async () => {
+test("an event that is passed on before the handlers are synced is not lost", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   cluster.respond = ({ member }) => (member === first ? FAILED : SENT);
   await second.kill();
@@ -55,7 +55,7 @@ test("a pass that arrives before the handlers are synced is not lost", async () 
   expect(cluster.sent(second)).toEqual([0]);
 });
 
-test("a late hold does not delay the retry while another handler still has the event", async () => {
+test("a late hold message does not delay a retry while the event is pending for another handler", async () => {
   const handlers = [{ id: "h" }, { id: "slow" }];
   const { cluster, first, second } = await SmallCluster.start({ handlers });
   await cluster.pass(CATCH_UP_MS);
@@ -80,7 +80,7 @@ test("the queue of a leaving owner is sent without waiting for that owner", asyn
   expect(cluster.sent(second)).toEqual([0, 0]);
 });
 
-test("a first owner announces a send at once after another member's log sync", async () => {
+test("a first owner sends its hold message at once, even right after another member's log sync", async () => {
   const { cluster, first, second } = await SmallCluster.start();
   await cluster.pass(DELAY_MS);
   cluster.respond = hang;
@@ -90,7 +90,7 @@ test("a first owner announces a send at once after another member's log sync", a
   expect([cluster.sent(first), second.count("wait_held_by_other")]).toEqual([[0], 1]);
 });
 
-test("owners that have sent the same event do not wait for each other with the next one", async () => {
+test("two owners that both sent an event do not wait for each other to send the next one", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   cluster.respond = ({ member }) => cluster.slowly(member === first ? 500 : 1_000);
   second.rpc.tell(first.rpc.id, "refused");
@@ -101,7 +101,7 @@ test("owners that have sent the same event do not wait for each other with the n
   expect([cluster.sent(first), cluster.sent(second)]).toEqual([[0, 1], [0]]);
 });
 
-test("an event that a topic sync has shown first is not taken for a repeat of an older one", async () => {
+test("an event whose state arrived first by topic sync is not mistaken for a repeat of an older event", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(OK);
   cluster.respond = () => cluster.slowly(500);

@@ -26,7 +26,7 @@ async function recoveryWithoutAlert() {
   return { cluster, second, raisedAtMs };
 }
 
-test("an event waits for a predecessor that is still on its way", async () => {
+test("an event waits for a predecessor that is still in transit", async () => {
   const { cluster, second } = await recoveryWithoutAlert();
   second.unreachable.clear();
   await cluster.pass(1_000);
@@ -40,7 +40,7 @@ test("an event waits only briefly for a predecessor that does not arrive", async
   expect(delays).toEqual([[1, PREDECESSOR_WAIT_MS]]);
 });
 
-test("an older event goes before a newer one that waits for a throttled receiver", async () => {
+test("an older event is sent before a newer one that is waiting for a throttled receiver", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   const responses = [{ kind: "slower", error: "429", afterMs: 1_000 }];
   cluster.respond = () => responses.shift() ?? SENT;
@@ -79,7 +79,7 @@ test("changed() is true for an earlier firing that arrives after a later one", a
   expect(cluster.sent()).toEqual([0, 1, 2]);
 });
 
-test("an owner that sees a repeat before its change does not make keep: all send both", async () => {
+test("with keep: all, a repeat is not sent even if an owner sees it before the level change", async () => {
   const handlers = [{ id: "h", match: "changed() == TRUE AND level() >= WARNING", keep: "all" }];
   const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
   await cluster.raise(WARNING);
@@ -96,7 +96,7 @@ test("an owner that sees a repeat before its change does not make keep: all send
   expect(cluster.sent()).toEqual([0, 2]);
 });
 
-test("a disputed recovery is not dropped because a topic sync has brought its state", async () => {
+test("a recovery on which producers disagree is sent, even if its state arrived first by topic sync", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(CRITICAL, [first]);
   await cluster.raise(CRITICAL, [second]);
@@ -107,7 +107,7 @@ test("a disputed recovery is not dropped because a topic sync has brought its st
   expect([cluster.sent(), first.count("kept_for_lead")]).toEqual([[0, 2, 3], 2]);
 });
 
-test("a change is not dropped as the lead's duplicate if the topic had another level before", async () => {
+test("a level change is not dropped as a duplicate of the lead producer's event if the topic had another level in between", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
   await cluster.raise(CRITICAL, [first]);
   third.unreachable.add(first).add(second);
@@ -118,7 +118,7 @@ test("a change is not dropped as the lead's duplicate if the topic had another l
   expect([cluster.sent(), first.count("kept_for_lead")]).toEqual([[0, 2], 0]);
 });
 
-test("a disputed event is dropped on all owners as soon as a newer one is accepted", async () => {
+test("an event on which producers disagree is dropped on all owners as soon as a newer one is accepted", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(CRITICAL, [first]);
   await cluster.raise(CRITICAL, [second]);
@@ -136,7 +136,7 @@ test.each([
   ["for a silence to end", {}, 5_000],
   ["for the receiver", {}, 0],
 ])(
-  "a dropped duplicate leaves an event that waits %s to the next owner",
+  "after a duplicate is dropped, the next owner still sends the original event that was waiting %s",
   async (_, options, silenceMs) => {
     const handlers = [{ id: "h", ...options }];
     const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
@@ -169,7 +169,7 @@ test("a stored recovery of an earlier firing does not replace the newest one", a
   expect(cluster.sent()).toEqual([1, 2]);
 });
 
-test("a disputed level change is sent before a newer event that is accepted", async () => {
+test("a level change on which producers disagree is sent before a newer accepted event", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(CRITICAL, [first]);
   for (const level of [CRITICAL, OK]) await cluster.raise(level, [second]);

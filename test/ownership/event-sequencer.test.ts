@@ -23,15 +23,15 @@ function placed(events: readonly AlertEvent[]): readonly AlertEvent[] {
   return events.map((event) => order.placed(event));
 }
 
-describe("the order of what a member raises", () => {
-  test("events in order keep their times, and name the event before them", () => {
+describe("the ordering of the events that a member raises", () => {
+  test("in-order events keep their timestamps, and refer to their predecessor", () => {
     const events = [raised(1, 3), raised(2, 0), raised(2, 0), raised(3, 3)];
     const before = [undefined, events[0], undefined, events[2]];
     const previous = before.map((one) => one && { time: one.time, level: one.level });
     expect(placed(events)).toEqual(events.map((one, i) => ({ ...one, previous: previous[i] })));
   });
 
-  test("each late one is later than all before, and keeps its time for the world", () => {
+  test("an out-of-order event is placed after all earlier events, and keeps its data time", () => {
     const events = [raised(20, 0), raised(15, 3), raised(20, 0), raised(17, 2), raised(21, 0)];
     const all = placed(events);
     for (let i = 1; i < all.length; i++) {
@@ -43,9 +43,9 @@ describe("the order of what a member raises", () => {
   });
 
   test.each([
-    ["a late one", 15],
-    ["one of the same time", 20],
-  ])("%s is later than a deferred notification of the previous event", (_, second) => {
+    ["an out-of-order event", 15],
+    ["an event with the same timestamp", 20],
+  ])("%s is placed after a deferred notification of the previous event", (_, second) => {
     const [alert, over, again] = placed([raised(20, 3), raised(second, 0), raised(second, 3)]) as [
       AlertEvent,
       AlertEvent,
@@ -62,43 +62,43 @@ describe("the order of what a member raises", () => {
     }
   });
 
-  test("a higher level at the same time is later than a deferred notification of the previous event", () => {
+  test("a higher level with the same timestamp is placed after a deferred notification of the previous event", () => {
     const [warning, critical] = placed([raised(20, 2), raised(20, 3)]) as [AlertEvent, AlertEvent];
     const late = resendEvent(warning, "a");
     expect(compareStamps(stampOf(late), stampOf(critical))).toBeLessThan(0);
   });
 
-  test("where the clock was set back, a recovery is later than hundreds of repeated notifications", () => {
+  test("after the clock is set back, a recovery is placed after hundreds of repeated notifications", () => {
     const [alert, over] = placed([raised(3_600, 3), raised(60, 0)]) as [AlertEvent, AlertEvent];
     let told = alert;
     for (let i = 0; i < 500; i++) told = repeatedEvent(told, "rep4");
     expect(compareStamps(stampOf(told), stampOf(over))).toBeLessThan(0);
   });
 
-  test("beside members of earlier releases it is a nanosecond later, as there", () => {
+  test("with members of earlier releases, an out-of-order event is placed only one nanosecond later", () => {
     const order = new EventSequencer({ ...ALL_NEW, leavesGap: () => false });
     order.placed(raised(20, 3));
     expect(order.placed(raised(15, 0)).time).toEqual({ ms: 20_000, ns: 1 });
   });
 
-  test("of one time, a lower level that comes later is later", () => {
+  test("a lower level with the same timestamp is placed after the earlier event", () => {
     const [, ok, again] = placed([raised(1, 3), raised(1, 0), raised(1, 3)]);
     expect([ok?.time.ms, again?.time.ms]).toEqual([1_001, 1_002]);
   });
 
-  test("hosts that share an ID are distinguished, and each of them is one event", () => {
+  test("events of different hosts with the same ID and time stay distinct, and their duplicates get the same time", () => {
     const hosts = ["a", "b", "c"].map((host) => raised(1, 3, { tags: { host } }));
     const all = placed([...hosts, ...hosts]);
     expect(all.map(({ time }) => time.ms - 1_000)).toEqual([0, 1, 2, 0, 1, 2]);
     expect(all.map(({ dataTime = all[0]?.time }) => dataTime?.ms)).toEqual(all.map(() => 1_000));
   });
 
-  test("the same resend again is the same event", () => {
+  test("an out-of-order event that is raised twice gets the same key", () => {
     const [, late, again] = placed([raised(20, 0), raised(15, 3), raised(15, 3)]);
     expect(eventKey(again as AlertEvent)).toBe(eventKey(late as AlertEvent));
   });
 
-  test("other IDs, other topics and what handlers publish anew are left as they are", () => {
+  test("events of other IDs or topics, and events that handlers republish, keep their timestamps", () => {
     const first = raised(20, 0);
     const others = [
       raised(15, 3, { id: "other" }),
@@ -108,7 +108,7 @@ describe("the order of what a member raises", () => {
     expect(placed([first, ...others])).toEqual([first, ...others]);
   });
 
-  test("the ID that was raised longest ago is forgotten first", () => {
+  test("at the limit, the least recently raised ID is forgotten first", () => {
     const order = new EventSequencer(ALL_NEW);
     const of = (i: number, second: number) => raised(second, 0, { id: `id${i}` });
     for (let i = 0; i <= RAISED_IDS_MAX; i++) order.placed(of(i, 20));
@@ -116,7 +116,7 @@ describe("the order of what a member raises", () => {
     expect(order.placed(of(RAISED_IDS_MAX, 15)).dataTime).toEqual({ ms: 15_000, ns: 0 });
   });
 
-  test("a member that is alone places all after the topic's last event, the same point twice, too", () => {
+  test("a standalone member places each event after the topic's last event, even a duplicate point", () => {
     let last: EventState | undefined;
     const order = new EventSequencer({ ...ALL_NEW, stateOf: () => last });
     const events = [raised(20, 3), raised(15, 0), raised(15, 0), raised(20, 0), raised(21, 3)];
@@ -135,7 +135,7 @@ describe("the order of what a member raises", () => {
     const started = (last: AlertEvent) =>
       new EventSequencer({ ...ALL_NEW, stateOf: () => stateOf(last) });
 
-    test("it goes on where the last event is ahead of the clock, as on members that remember it", () => {
+    test("events are placed as before the restart if the last stored event is ahead of the clock", () => {
       const events = [raised(3_600, 3), raised(90, 0), raised(95, 3)] as const;
       const [last, over, again] = placed(events) as [AlertEvent, AlertEvent, AlertEvent];
       const order = started(last);
@@ -145,16 +145,20 @@ describe("the order of what a member raises", () => {
       expect(eventKey(started(over).placed(events[1]))).toBe(eventKey(over));
     });
 
-    test("a recovery that has the time of its alert is later", () => {
+    test("a recovery with the same timestamp as its alert is placed after it", () => {
       const [last, over] = placed([raised(60, 3), raised(60, 0)]) as [AlertEvent, AlertEvent];
       expect(started(last).placed(raised(60, 0))).toEqual(over);
     });
 
     test.each([
-      ["a point that its source gives again", raised(60, 3), raised(50, 0)],
-      ["… also of a divided source", raised(3_600, 3), raised(50, 0, { isDivided: true })],
-      ["what is later", raised(60, 3), raised(61, 0)],
-    ])("%s is left as it is", (_, last, event) => {
+      ["a point that its source delivers again", raised(60, 3), raised(50, 0)],
+      [
+        "an older point of a partitioned source",
+        raised(3_600, 3),
+        raised(50, 0, { isDivided: true }),
+      ],
+      ["a newer event", raised(60, 3), raised(61, 0)],
+    ])("%s keeps its timestamp", (_, last, event) => {
       expect(started(last).placed(event)).toMatchObject(event);
       expect(started(last).placed(event).dataTime).toBeUndefined();
     });

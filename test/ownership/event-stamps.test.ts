@@ -33,8 +33,8 @@ function member(wallMs = NOW, store = new CountingStore(), members = [1, 2]) {
 
 const raisedAt = (stamps: EventStamps): number => stamps.stamped(sampleAlert).raisedAt ?? 0;
 
-describe("events raised here", () => {
-  test("carry the member and rising stamps", () => {
+describe("locally raised events", () => {
+  test("get the member's ID and increasing stamps", () => {
     const { stamps, clock } = member();
     const first = stamps.stamped(sampleAlert);
     expect(first).toEqual({ ...sampleAlert, raisedAt: NOW * 1024, raisedBy: memberId(1) });
@@ -43,7 +43,7 @@ describe("events raised here", () => {
     expect(raisedAt(stamps)).toBe((NOW + 3) * 1024);
   });
 
-  test("a member alone stamps nothing and stores nothing", async () => {
+  test("a standalone member stamps nothing and stores nothing", async () => {
     const { stamps, store } = member(NOW, undefined, [1]);
     expect(stamps.stamped(sampleAlert)).toBe(sampleAlert);
     await promises();
@@ -51,7 +51,7 @@ describe("events raised here", () => {
     expect(store.table(hybridClock).count()).toBe(0);
   });
 
-  test("a restart goes on above all stamps it gave, whatever the wall clock says", async () => {
+  test("stamps after a restart are higher than all earlier ones, regardless of the wall clock", async () => {
     for (const stepMs of [0, 1_000, -3_600_000, 3_600_000]) {
       const { stamps, clock, store } = member();
       let last = 0;
@@ -68,7 +68,7 @@ describe("events raised here", () => {
     }
   });
 
-  test("a jump ahead, by the wall clock or by another member, is reserved too", async () => {
+  test("stamps keep increasing across a restart after the wall clock or another member made them jump ahead", async () => {
     const { stamps, clock, store } = member();
     raisedAt(stamps);
     stamps.observe(lastOf(NOW + 50_000), memberId(2));
@@ -81,7 +81,7 @@ describe("events raised here", () => {
     expect(raisedAt(member(NOW, store).stamps)).toBeGreaterThan(later);
   });
 
-  test("reserving costs a write per some seconds of events", async () => {
+  test("reserving stamps needs only one disk write every few seconds", async () => {
     const { stamps, clock, store } = member();
     for (let i = 0; i < 10_000; i++) {
       clock.advance(1);
@@ -92,7 +92,7 @@ describe("events raised here", () => {
     expect(row?.untilMs).toBeGreaterThan(clock.now().ms);
   });
 
-  test("a disk that fails is counted and tried again, and stops no event", async () => {
+  test("a failed write of the stamp reservation is counted and retried, and blocks no event", async () => {
     const { stamps, clock, store } = member();
     store.fails = true;
     for (let i = 0; i < 100; i++) raisedAt(stamps);
@@ -107,10 +107,10 @@ describe("events raised here", () => {
   });
 });
 
-describe("what others sent", () => {
+describe("a stamp from another member", () => {
   const sent = (ms: number) => ({ ...sampleAlert, raisedAt: lastOf(ms), raisedBy: memberId(2) });
 
-  test("is taken as it is while it can be believed, and as the same objects", () => {
+  test("is accepted unchanged if it is plausible, without copying the batch", () => {
     const { stamps } = member();
     const batch = { notices: [], events: [sampleAlert, sent(NOW - 5), sent(NOW + 60_000)] };
     expect(stamps.taken(batch, memberId(2))).toBe(batch);
@@ -140,7 +140,7 @@ describe("what others sent", () => {
 });
 
 describe("deleted topics", () => {
-  test("everything stamped before is older, everything stamped after is later", () => {
+  test("stamps from before a deletion are lower than the deletion's, and later stamps are higher", () => {
     const { stamps } = member();
     const old = raisedAt(stamps);
     const { atMs, before, by } = stamps.deletion();
@@ -160,14 +160,14 @@ describe("deleted topics", () => {
     expect(raisedAt(stamps)).toBeGreaterThan(lastOf(NOW + 30_000));
   });
 
-  test("one by a clock that is not believed makes only the past older", () => {
+  test("a deletion stamped by a clock that is too far ahead applies only to events up to the local time", () => {
     const { stamps } = member();
     const deletion = stamps.remoteDeletion("t", NOW + 3_600_000, memberId(2));
     expect(deletion).toEqual({ before: lastOf(NOW), by: memberId(2), isTrusted: false });
     expect(stamps.counters()["hlc_clamps"]).toBe(1);
   });
 
-  test("… and events of that topic are stamped so that its member takes them too", () => {
+  test("after a deletion by a clock that is too far ahead, new events of the topic are stamped later than the deletion", () => {
     const { stamps, clock } = member();
     stamps.remoteDeletion("t", NOW + 3_600_000, memberId(2));
     const at = (topic: string) => stamps.stamped({ ...sampleAlert, topic }).raisedAt ?? 0;
@@ -177,7 +177,7 @@ describe("deleted topics", () => {
     expect(millisOf(at("t"))).toBe(NOW + 3_600_002);
   });
 
-  test("found on disk, it counts unless it lies ahead", () => {
+  test("a deletion that is loaded from disk applies unless its time is in the future", () => {
     const { stamps } = member();
     expect(stamps.storedDeletion("t", NOW - 1)).toBe(lastOf(NOW - 1));
     expect(raisedAt(stamps)).toBe(NOW * 1024);

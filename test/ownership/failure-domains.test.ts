@@ -44,8 +44,8 @@ const placeOf = (places: readonly string[], id: MemberId): readonly string[] =>
 describe("the second owner", () => {
   test.each([
     ["another zone", ["a/x", "b/x", "c/x", "d/y"], 1],
-    ["another host where all are in one zone", ["a/x", "a/x", "a/x", "b/x"], 0],
-    ["another host where there are no zones", ["a/", "A/", "a/", "b/"], 0],
+    ["another host if all members are in one zone", ["a/x", "a/x", "a/x", "b/x"], 0],
+    ["another host if there are no zones", ["a/", "A/", "a/", "b/"], 0],
   ] as const)("is on %s", (_what, places, part) => {
     const rankings = ranked(view(places));
     for (const topic of TOPICS) {
@@ -54,20 +54,20 @@ describe("the second owner", () => {
     }
   });
 
-  test("does not change the first one", () => {
+  test("is chosen by zone without changing the first owner", () => {
     const plain = ranked(view(["a", "b", "c", "d", "e"]));
     const placed = ranked(view(["a/x", "b/x", "c/x", "d/y", "e/z"]));
     for (const topic of TOPICS) expect(placed.of(topic).home[0]).toBe(plain.of(topic).home[0]);
   });
 
-  test("is as before while one member does not say its zone", () => {
+  test("is chosen without regard to zones while any member reports no zone", () => {
     const plain = ranked(view(["a", "b", "c", "d"]));
     const mixed = ranked(view(["a/x", "b/x", "c", "d/y"]));
     expect(mixed.places).toBe("");
     for (const topic of TOPICS) expect(mixed.of(topic)).toEqual(plain.of(topic));
   });
 
-  test("is as before where each member has a place of its own, or all have the same", () => {
+  test("is chosen without regard to zones if all members' failure domains differ, or all are the same", () => {
     for (const places of [
       ["a/", "b/", "c/"],
       ["a/x", "a/x", "a/x"],
@@ -83,7 +83,7 @@ const places = fc.array(fc.constantFrom("a/x", "b/x", "c/y", "d/y", "e/z", "f/")
   maxLength: 8,
 });
 
-test("no two acting owners share a zone or a host while another one is there, whoever is gone", () => {
+test("acting owners share a zone or host only if no other is available, whichever members are down", () => {
   fc.assert(
     fc.property(places, fc.nat(255), fc.integer({ min: 1, max: 4 }), (at, mask, redundancy) => {
       const ids = at.map((_, i) => memberId(i + 1));
@@ -120,7 +120,7 @@ test("when the first owner, its host or its zone fails, the next first owner kno
   );
 });
 
-test("a zone travels among the roles, which members without zones pass on", () => {
+test("a member's zone is encoded as a role, so that members without zone support forward it", () => {
   expect(splitZoneRole(withZoneRole(["worker"], "east"))).toEqual({
     roles: ["worker"],
     zone: "east",

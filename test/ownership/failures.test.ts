@@ -52,7 +52,7 @@ test("the next owner waits for a leaving owner, even if its hold message is late
   expect(cluster.sent()).toEqual([0]);
 });
 
-test("a leaving owner keeps its request in flight when it passes on a later event", async () => {
+test("a leaving owner finishes its request in flight while it passes a later event to the next owner", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
   cluster.respond = ({ member, event }) =>
     member === first ? FAILED : cluster.slowly(event === 0 ? 1_000 : 0);
@@ -67,7 +67,7 @@ test("a leaving owner keeps its request in flight when it passes on a later even
   expect(cluster.sent(third)).toEqual([1]);
 });
 
-test("a recovery is sent if a later owner crashed during its request for the alert", async () => {
+test("a recovery is sent if a backup owner crashed during its request for the alert", async () => {
   const handlers = [{ id: "h", repeat: "1h" }];
   const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
   await first.kill();

@@ -114,7 +114,7 @@ describe.each([
   });
 });
 
-test("an old level that one side of a partition has sent last is corrected afterwards", async () => {
+test("an outdated level that one side of a partition sent last is corrected after the partition heals", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
   for (const other of [second, third]) {
     other.unreachable.add(first);
@@ -131,7 +131,7 @@ test("an old level that one side of a partition has sent last is corrected after
   expect(cluster.sent()).toEqual([0, 1, 1]);
 });
 
-test("a request that the receiver has refused during a pause causes no correction", async () => {
+test("a request that failed while its member was paused causes no correction", async () => {
   const { cluster, first, respond } = await overtaken(CHANGE, { id: "h" });
   respond(FAILED);
   first.resume();
@@ -141,7 +141,7 @@ test("a request that the receiver has refused during a pause causes no correctio
   expect(cluster.sent()).toEqual([0, 1, 1, 2]);
 });
 
-describe("a restarted member sends nothing again", () => {
+describe("a restarted member sends no duplicate", () => {
   /** Returns the events that are sent after `first` is killed, the others go on, and it returns. */
   async function sentAfterKill(cluster, first, levels) {
     const before = cluster.requests.length;

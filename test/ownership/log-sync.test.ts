@@ -41,8 +41,8 @@ function started(delayMs = 10_000) {
   return { world, asked, pulls, runTo };
 }
 
-describe("after a start with a table that says that everybody has left", () => {
-  test("sends are held back, because they may have come back meanwhile", () => {
+describe("after a start with a member table in which all other members have left", () => {
+  test("sends wait for a limited time, because those members may have returned", () => {
     const { pulls, runTo } = started();
     expect(pulls.isShut).toBe(true);
     pulls.openIfAllowed();
@@ -53,7 +53,7 @@ describe("after a start with a table that says that everybody has left", () => {
     expect(pulls.isShut).toBe(false);
   });
 
-  test("one that is there is asked, and its answer lets them go", () => {
+  test("a member that connects is asked for its log, and its response releases the sends", () => {
     const { world, asked, pulls } = started();
     world.linked = true;
     pulls.linked(OTHER, false);
@@ -62,7 +62,7 @@ describe("after a start with a table that says that everybody has left", () => {
     expect(pulls.isShut).toBe(false);
   });
 
-  test("one whose process is surely gone is not waited for", () => {
+  test("sends do not wait for a member whose process is known to be gone", () => {
     const { world, pulls, runTo } = started();
     world.lost = true;
     runTo(1_000);
@@ -71,7 +71,7 @@ describe("after a start with a table that says that everybody has left", () => {
 });
 
 test.each(["a stall", "a membership change and a stall"])(
-  "after %s, a member has half of the delay to reconnect",
+  "after %s, sends wait half of the takeover delay for a member to reconnect",
   (cause) => {
     const { world, pulls, runTo } = started(6_000);
     runTo(20_000);

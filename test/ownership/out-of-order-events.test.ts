@@ -68,7 +68,7 @@ function started(second: number, level: Level, raisedBy = "self", isPending = ()
 }
 
 test.each(["InfluxDB", "Kafka"])(
-  "a host whose clock is behind is heard of after a while, and then at once, where its points come from %s",
+  "an alert of a host whose clock is behind is delayed once, and later events pass at once (points from %s)",
   (source) => {
     const { divided, logged, pass, raise, told } = started(3_600, 0);
     if (source === "Kafka") divided(50, 3);
@@ -117,14 +117,14 @@ test.each<[string, readonly (readonly [number, Level])[], readonly (readonly [nu
     [],
   ],
   [
-    "with something newer behind them",
+    "and followed by a newer point",
     [
       [30, 3],
       [60, 3],
     ],
     [[60, 3]],
   ],
-])("points that are resent %s repeat no old event", (_, again, expected) => {
+])("points that are resent %s do not raise an old event again", (_, again, expected) => {
   const { logged, pass, raise, told } = started(50, 0);
   raise(...again);
   pass();
@@ -132,7 +132,7 @@ test.each<[string, readonly (readonly [number, Level])[], readonly (readonly [nu
   expect(logged).toEqual([]);
 });
 
-test("after resent points, the order of the alert's events is known", () => {
+test("once resent points have been processed, the alert's next event is published without a delay", () => {
   const { pass, raise, told } = started(50, 0);
   raise([30, 3], [40, 0]);
   pass();
@@ -160,7 +160,7 @@ test("a backlog older than this member's own state is published, because its wri
   expect(published.map(({ time }) => time.ms / 1000)).toEqual([90, 100]);
 });
 
-test("a lagging member publishes an old event that is pending, so that it forwards all in order", () => {
+test("a lagging member publishes an old event that is still pending, so that it forwards events in order", () => {
   const member = started(30, 3, "other", ({ time }) => time.ms === 20_000);
   member.raise([10, 2], [20, 0]);
   expect(member.published.map(({ time }) => time.ms)).toEqual([20_000]);

@@ -6,7 +6,7 @@ import { Outbox } from "#ownership/protocol/outbox.ts";
 import { stampOf } from "#ownership/stamp.ts";
 import { event } from "#test/alert/support.ts";
 
-test("a retry that an earlier attempt has made needless is reported as that attempt", () => {
+test("a retry that an earlier attempt made unnecessary reports that attempt's completion", () => {
   const sent = resendEvent(event({ level: CRITICAL }), "h");
   const retry = resendEvent(sent, "h");
   const completions = new Completions();

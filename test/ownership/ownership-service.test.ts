@@ -220,7 +220,7 @@ describe("a standalone member", () => {
     expect(site.sends.map(({ id, ms }) => `${id}${ms}`)).toEqual(["a1", "b1", "a2"]);
   });
 
-  test("settled waits for the disk, and the next start resumes unsent events", async () => {
+  test("`settled` waits for the disk write, and the next start resumes unsent events", async () => {
     const { site, store } = alone();
     site.outcome = undefined;
     site.service.publish(alert("a"), "cluster");
@@ -240,7 +240,7 @@ describe("a standalone member", () => {
     expect(store.table(pendingAlerts).count()).toBe(0);
   });
 
-  test("events that are sent while others are written need no row, and settled waits for the rest", async () => {
+  test("events that are sent during a disk write are never stored, and `settled` waits for the others", async () => {
     const store = new SlowStore();
     const { site } = alone(store);
     site.outcome = undefined;
@@ -332,7 +332,7 @@ describe("a standalone member", () => {
     expect(store.table(pendingAlerts).count()).toBe(0);
   });
 
-  test("settled reports a failing disk; the alert is still sent, and is written when there is space", async () => {
+  test("`settled` rejects if the disk is full; the alert is still sent, and is stored when there is space", async () => {
     const store = new FailingStore();
     const { clock, site } = alone(store);
     store.failing = true;
@@ -352,7 +352,7 @@ describe("a standalone member", () => {
     expect(store.table(pendingAlerts).count()).toBe(1);
   });
 
-  test("what was sent while the disk rejected all writes is not sent again after a restart", async () => {
+  test("an event that was sent while the disk rejected all writes is not sent again after a restart", async () => {
     const store = new FailingStore();
     const { clock, site } = alone(store);
     site.outcome = undefined;
@@ -434,13 +434,13 @@ describe("a standalone member", () => {
       expect(await stored()).toEqual(["c"]);
     });
 
-    test("join the write of a new event, which does not wait", async () => {
+    test("are written at once together with a new event", async () => {
       const { site, stored } = await twoSettled();
       site.service.publish(alert("d"), "local");
       expect(await stored()).toEqual(["c", "d"]);
     });
 
-    test("do not wait when their topic is deleted", async () => {
+    test("are written at once when their topic is deleted", async () => {
       const { site, stored } = await twoSettled();
       site.service.forgetTopic("t");
       // The send that is under way ends first.
@@ -525,7 +525,7 @@ describe("two members", () => {
     expect(members[0].calls + members[1].calls - before).toBeLessThan(12);
   });
 
-  test("settled resolves without a disk write once another owner has the event", async () => {
+  test("`settled` resolves without a disk write once another owner has the event", async () => {
     const { first, second } = await linked();
     first.outcome = undefined;
     second.service.publish(alert("a"), "cluster");
@@ -580,7 +580,7 @@ describe("two members", () => {
     for (const store of stores) expect(store.table(alertCompletions).count()).toBe(SHARED_ROWS_MAX);
   });
 
-  test("if no owner acknowledges an event within 250 ms, settled waits for the disk", async () => {
+  test("if no owner acknowledges an event within 250 ms, `settled` waits for the disk write", async () => {
     const { clock, first, second, members } = await linked();
     for (const member of members) member.reachable = false;
     second.service.publish(alert("a"), "cluster");
@@ -629,7 +629,7 @@ describe("two members", () => {
     expect(first.sends.length).toBe(1);
   });
 
-  test("deferring an event defers the newer ones, but an older resend keeps its turn", async () => {
+  test("deferring an event also defers the newer ones, but an older resend is still sent", async () => {
     const { first } = await linked();
     first.outcome = undefined;
     for (const ms of [20, 30]) first.service.publish(alert("a", ms), "cluster");

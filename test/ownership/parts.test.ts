@@ -15,7 +15,7 @@ import { sized } from "#test/support/full.ts";
 import { sampleAlert } from "./sample-alert.ts";
 
 describe("the timer heap", () => {
-  test("runs timers by time, then by creation, and not those that were called off", () => {
+  test("runs timers in order of time, then of creation, and skips cancelled ones", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(50), fc.boolean()), { maxLength: 200 }), (plan) => {
         const heap = new TimerHeap();
@@ -37,7 +37,7 @@ describe("the timer heap", () => {
     );
   });
 
-  test("runs what a timer sets for now, and leaves what is later", () => {
+  test("runs a due timer that another timer sets, and keeps those that are not due", () => {
     const heap = new TimerHeap();
     const ran: string[] = [];
     heap.set(1, () => {
@@ -51,13 +51,13 @@ describe("the timer heap", () => {
   });
 });
 
-describe("what is to be done", () => {
+describe("the output queue", () => {
   const one = { kind: "start", event: sampleAlert, handler: "h", mayBeSent: false } as const;
   const start = (ticket: number): Output => ({ ...one, ticket });
   const batch = { kind: "batch", number: 1, to: memberId(2) } as const;
   const told: Output = { ...batch, batch: { notices: [], events: [] } };
 
-  test("other members are informed after the first sends, and before everything else", () => {
+  test("messages to other members go after the first sends, and before all other outputs", () => {
     const order = (waiting: readonly Output[]): readonly string[] => {
       const outputs = new Outputs();
       for (const output of waiting) outputs.push(output);
@@ -91,7 +91,7 @@ describe("the journal", () => {
     id: fc.constantFrom("a", "b"),
   });
 
-  test("whatever is kept back, the last completions of an ID are the last that are written", () => {
+  test("the latest completions of an alert are written last, even if some writes are delayed", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const journal = new Journal("boot");
@@ -131,7 +131,7 @@ describe("the journal", () => {
     which: fc.nat(5),
   });
 
-  test("whatever the disk refuses, rows are there in the end of what is not settled, and of nothing else", () => {
+  test("after any failed writes, the disk ends up with rows for exactly the unsettled events", () => {
     fc.assert(
       fc.property(fc.array(trouble, { maxLength: 60 }), (steps) => {
         const journal = new Journal("boot");
@@ -188,7 +188,7 @@ describe("the journal", () => {
     );
   });
 
-  test("what others know, too, is kept back, and nothing else", () => {
+  test("only the writes of completions that other members also have are delayed", () => {
     const journal = new Journal("boot");
     journal.putCompletions(row("a", 1), true);
     expect(journal.take(1)).toBeUndefined();
@@ -217,7 +217,7 @@ describe("the completion table", () => {
     { maxLength: 60 },
   );
 
-  test("ends equal in any order and with repeats, and the digest says so", () => {
+  test("converges to the same entries and digest for any order of merges, including duplicates", () => {
     fc.assert(
       fc.property(entries, fc.nat(), (all, turn) => {
         const a = new Completions();
@@ -233,7 +233,7 @@ describe("the completion table", () => {
     );
   });
 
-  test("pages give everything changed since a sequence number, newest first, once", () => {
+  test("paging returns all entries that changed since a sequence number", () => {
     fc.assert(
       fc.property(entries, entries, fc.integer({ min: 1, max: 4 }), (first, then, max) => {
         const table = new Completions();
@@ -255,7 +255,7 @@ describe("the completion table", () => {
     );
   });
 
-  test("an older event does not replace a newer one; of two levels at one time the higher is newer", () => {
+  test("an older event does not replace a newer one, and at equal times the higher level counts as newer", () => {
     const table = new Completions();
     expect(table.merge(entry("a", 5))).toBe(true);
     expect(table.merge(entry("a", 4))).toBe(false);
@@ -264,7 +264,7 @@ describe("the completion table", () => {
     expect(compareStamps({ ms: 1, ns: 2, level: 3 }, { ms: 1, ns: 3, level: 0 })).toBeLessThan(0);
   });
 
-  test("forgetting a topic leaves the others and an equal digest", () => {
+  test("forgetting a topic keeps the other topics, and restores the earlier digest", () => {
     const table = new Completions();
     table.merge(entry("a", 1));
     const before = table.digest;
@@ -275,11 +275,11 @@ describe("the completion table", () => {
   });
 });
 
-describe("the gate for sends", () => {
+describe("the log sync gate", () => {
   const [a, b] = [memberId(1), memberId(2)];
   const nobodyGone = () => false;
 
-  test("opens when all that are there have answered", () => {
+  test("opens when all live members have responded", () => {
     const gate = new LogSyncGate();
     gate.shut({ until: 100, expect: [a, b], extend: true });
     gate.answered(a);
@@ -288,14 +288,14 @@ describe("the gate for sends", () => {
     expect(gate.isShut).toBe(false);
   });
 
-  test("gives the others only a moment once one has answered after a start", () => {
+  test("after a start, waits only briefly for the other members once one has responded", () => {
     const gate = new LogSyncGate();
     gate.shut({ until: 5000, expect: [a, b], extend: true, afterFirstMs: 1000 });
     gate.heard(100);
     expect(gate.until).toBe(1100);
   });
 
-  test("is not held longer by connections that come and go, but by a new reason", () => {
+  test("extends its deadline for a new reason, but not for a flapping connection", () => {
     const gate = new LogSyncGate();
     gate.shut({ until: 100, expect: [a], extend: true });
     gate.shut({ until: 500, expect: [b], extend: false });
@@ -305,7 +305,7 @@ describe("the gate for sends", () => {
   });
 });
 
-describe("who is gone", () => {
+describe("owner liveness", () => {
   const view = (status: MemberStatus, crashEvidence = false): ClusterView => ({
     clusterId: "c",
     localId: memberId(1),
@@ -335,11 +335,14 @@ describe("who is gone", () => {
     ["left", false, "gone_left"],
     ["dead", true, "gone_dead_refused"],
     ["dead", false, undefined],
-  ] as const)("%s with crash evidence %p is at once %p", (status, evidence, expected) => {
-    expect(reason(new OwnerLiveness(1000), view(status, evidence), 0)).toBe(expected);
-  });
+  ] as const)(
+    "a member that is %s with crash evidence %p is immediately classified as %p",
+    (status, evidence, expected) => {
+      expect(reason(new OwnerLiveness(1000), view(status, evidence), 0)).toBe(expected);
+    },
+  );
 
-  test("a silent death counts at the very moment that was named, whatever the clock's fractions", () => {
+  test("a silent member counts as gone exactly at the announced time, even with fractional clock values", () => {
     const time = fc.double({ min: 0, max: 1e9, noNaN: true });
     fc.assert(
       fc.property(time, (since) => {
@@ -352,7 +355,7 @@ describe("who is gone", () => {
     );
   });
 
-  test("silence counts when it is older than the delay, and starts anew", () => {
+  test("a dead member counts as gone after the delay, which restarts if it was alive in between", () => {
     const absences = new OwnerLiveness(1000);
     expect(reason(absences, view("dead"), 50)).toBeUndefined();
     expect(absences.nextAt(50)).toBe(1050);
@@ -362,7 +365,7 @@ describe("who is gone", () => {
     expect(reason(absences, view("dead"), 1070)).toBeUndefined();
   });
 
-  test("refused connections count at once, until one comes up", () => {
+  test("a member that refuses connections counts as gone at once, until a connection succeeds", () => {
     const absences = new OwnerLiveness(1000);
     absences.setLink(memberId(2), "lost");
     expect(reason(absences, view("alive"), 0)).toBeUndefined();
@@ -372,7 +375,7 @@ describe("who is gone", () => {
     expect(reason(absences, view("alive"), 0)).toBeUndefined();
   });
 
-  test("a connection that comes up to a member called dead proves the contrary", () => {
+  test("a member that gossip declares dead counts as alive once a connection to it comes up", () => {
     const absences = new OwnerLiveness(1000);
     expect(reason(absences, view("dead"), 0)).toBeUndefined();
     expect(reason(absences, view("dead"), 2000)).toBe("gone_dead_silent");
@@ -384,7 +387,7 @@ describe("who is gone", () => {
     expect(reason(absences, view("dead"), 10_001)).toBe("gone_dead_silent");
   });
 
-  test("who left and is connected again is there, whatever gossip still says", () => {
+  test("a member that left and has reconnected counts as present, even if gossip still says that it left", () => {
     const absences = new OwnerLiveness(1000);
     absences.setLink(memberId(2), "up");
     expect(reason(absences, view("left"), 0)).toBe("gone_left");

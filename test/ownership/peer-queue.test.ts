@@ -30,7 +30,7 @@ function queued(): PendingEvent {
 }
 
 describe("a HOLD whose batch failed", () => {
-  test("is said again, although the next beat is far away", () => {
+  test("is resent without waiting for the next periodic HOLD", () => {
     const queue = new PeerQueue();
     queue.addMessage(HOLD);
     expect(kinds(queue.take(PEER, 1, 0))).toEqual(["hold"]);
@@ -40,7 +40,7 @@ describe("a HOLD whose batch failed", () => {
     expect(kinds(queue.take(PEER, 2, 10 + RESEND_MIN_MS))).toEqual(["hold"]);
   });
 
-  test("gives way to a newer one", () => {
+  test("is replaced by a newer one", () => {
     const queue = new PeerQueue();
     queue.addMessage({ ...HOLD, queued: true });
     queue.take(PEER, 1, 0);
@@ -49,7 +49,7 @@ describe("a HOLD whose batch failed", () => {
     expect(queue.take(PEER, 2, RESEND_MIN_MS)?.notices).toEqual([HOLD]);
   });
 
-  test("is not said again when its send has ended meanwhile, even if that was delivered first", () => {
+  test("is not resent if its send has finished meanwhile, even if the DONE was delivered first", () => {
     const queue = new PeerQueue();
     queue.addMessage(HOLD);
     queue.take(PEER, 1, 0);
@@ -60,7 +60,7 @@ describe("a HOLD whose batch failed", () => {
     expect(queue.isIdle).toBe(true);
   });
 
-  test("is dropped when it is refused alone, and goes alone when it was refused with others", () => {
+  test("is retried alone if its batch was rejected, and dropped if it is rejected alone", () => {
     const queue = new PeerQueue();
     queue.addMessage(HOLD);
     queue.addMessage({ ...HOLD, id: "other" });
@@ -71,11 +71,11 @@ describe("a HOLD whose batch failed", () => {
   });
 });
 
-describe("notices that come fast", () => {
+describe("peer messages in quick succession", () => {
   const queue = new PeerQueue();
   queue.addMessage(DONE);
 
-  test("the first goes at once, and the following ones together, at a time that is requested once", () => {
+  test("the first is sent at once, and the following ones are batched with a single wake-up", () => {
     expect(kinds(queue.take(PEER, 1, 0))).toEqual(["done"]);
     queue.addMessage(DONE);
     queue.addMessage(DONE);
@@ -84,7 +84,7 @@ describe("notices that come fast", () => {
     expect(kinds(queue.take(PEER, 2, MESSAGE_BATCH_DELAY_MS))).toEqual(["done", "done"]);
   });
 
-  test("they go with an event, and when the member closes", () => {
+  test("they are sent early along with an event, or when the member closes", () => {
     const event = queued();
     queue.addMessage(DONE);
     queue.addEvent(event);
@@ -95,14 +95,14 @@ describe("notices that come fast", () => {
   });
 });
 
-describe("an event that is settled before it could travel", () => {
-  test("travels nevertheless: the other owner must know the state of its ID", () => {
+describe("an event that is settled before it is forwarded", () => {
+  test("is still forwarded, because the other owner needs the alert's state", () => {
     const queue = new PeerQueue();
     queue.addEvent(queued());
     expect(queue.take(PEER, 1, 0)?.events).toEqual([sampleAlert]);
   });
 
-  test("stays when it was given up", () => {
+  test("is not forwarded if its queued copy was cancelled", () => {
     const queue = new PeerQueue();
     const held = queued();
     queue.addEvent(held);
@@ -111,7 +111,7 @@ describe("an event that is settled before it could travel", () => {
     expect(queue.isIdle).toBe(true);
   });
 
-  test("goes when the queue is full, and is counted; unsettled ones stay", () => {
+  test("is dropped and counted when the queue is full, while unsettled events are kept", () => {
     const queue = new PeerQueue();
     const [settled, open] = [queued(), queued()];
     open.settled = false;

@@ -22,7 +22,7 @@ function disputed() {
   return { decisions, report };
 }
 
-test("a lagging lead's event does not count as a later change to the same level", () => {
+test("an event of a lagging lead producer is not mistaken for a later change to the same level", () => {
   const { decisions, report } = disputed();
   report("b", WARNING, 24);
   report("b", OK, 25);
@@ -31,7 +31,7 @@ test("a lagging lead's event does not count as a later change to the same level"
   expect(decisions).toEqual(["pass 24"]);
 });
 
-test("a change that two producers report at the same time does not wait for the lead", () => {
+test("a change that two producers report with the same timestamp does not wait for the lead producer", () => {
   const { decisions, report } = disputed();
   expect(report("b", WARNING, 24)).toBe("wait");
   report("c", OK, 22, false);
@@ -39,7 +39,7 @@ test("a change that two producers report at the same time does not wait for the 
   expect(decisions).toEqual(["pass 24"]);
 });
 
-test("the lead's change is kept although a restarted producer is two changes ahead", () => {
+test("the lead producer's change is kept although a restarted producer is two changes ahead", () => {
   const arbiter = new ProducerArbiter({
     delayMs: 5_000,
     now: () => 0,

@@ -49,7 +49,7 @@ async function start() {
   };
 }
 
-test("it takes back the events that it has handed off, and each is sent once", async () => {
+test("a re-added member takes back the events that it handed off, and each is sent once", async () => {
   const { cluster, first, flap, remove, add } = await start();
   await flap(6);
   void first.ownership.handOver("removed");
@@ -61,7 +61,7 @@ test("it takes back the events that it has handed off, and each is sent once", a
   expect(cluster.sent(first)).toEqual([0, 2, 3, 4, 5]);
 });
 
-test("the events that it has deferred since its removal do not cancel those of the cluster", async () => {
+test("events that a re-added member deferred while it was removed do not cancel the cluster's events", async () => {
   const { cluster, first, flap, cutOff, remove, add } = await start();
   cutOff();
   await flap(4);
@@ -75,7 +75,7 @@ test("the events that it has deferred since its removal do not cancel those of t
   expect([...new Set(cluster.sent())]).toEqual([0, 1, 2, 3]);
 });
 
-test("it gets the events that had not reached it before its removal", async () => {
+test("a re-added member gets the events that had not reached it before its removal", async () => {
   const { cluster, first, others, flap, cutOff, remove, add } = await start();
   cutOff();
   await flap(4, others);
@@ -87,7 +87,7 @@ test("it gets the events that had not reached it before its removal", async () =
   expect(cluster.sent(first)).toEqual([1, 2, 3, 4]);
 });
 
-test("what it has raised behind a slow request of its own does not overtake the cluster's queue", async () => {
+test("events that a re-added member queued behind a slow request do not overtake the cluster's queue", async () => {
   const { cluster, first, flap, remove, add } = await start();
   cluster.respond = ({ member, event }) =>
     cluster.slowly(member === first && event === 0 ? 3 * RESPONSE_MS : RESPONSE_MS);

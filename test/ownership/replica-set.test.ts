@@ -11,7 +11,7 @@ const b = idOf(2);
 const STATES: readonly CopyState[] = ["queued", "acked", "came"];
 
 describe("copies of an event", () => {
-  test("nobody has one of a new event", () => {
+  test("no member has a copy of a new event", () => {
     const copies = new Copies();
     expect(copies.members()).toEqual([]);
     expect(copies.has(a)).toBe(false);
@@ -21,7 +21,7 @@ describe("copies of an event", () => {
     expect(copies.members()).toEqual([]);
   });
 
-  test("one on its way is nowhere yet, one acknowledged or come from there is", () => {
+  test("a queued copy does not count as replicated, but an acknowledged or received one does", () => {
     for (const state of STATES) {
       const copies = new Copies();
       copies.set(a, state);
@@ -31,7 +31,7 @@ describe("copies of an event", () => {
     }
   });
 
-  test("few or many, it is the same as a map, also in its order", () => {
+  test("the set behaves like a Map for few and for many members, including its order", () => {
     const random = new SeededRandom(7);
     for (const members of [1, 2, 8, 9, 30]) {
       const copies = new Copies();
@@ -55,7 +55,7 @@ describe("copies of an event", () => {
   });
 });
 
-test("a timer for a subject runs with it, in order with the others, and not when it was called off", () => {
+test("a timer with an argument is called with it, in order with other timers, unless it is cancelled", () => {
   const timers = new TimerHeap();
   const ran: string[] = [];
   const note = (what: string): void => {

@@ -35,7 +35,7 @@ test("a deferred event is not new to a receiver that got it, after any number of
   }
 });
 
-test("a resend names its attempt, which other members read from its timestamp", () => {
+test("a resend has an attempt number, which other members derive from its timestamp", () => {
   const deferred = tries(sampleAlert, "h", 2);
   const repeat = repeatedEvent(deferred, "h");
   const events = [resendEvent(sampleAlert, "h"), deferred, repeat, resendEvent(repeat, "h")];
@@ -54,7 +54,7 @@ test("a resend names its attempt, which other members read from its timestamp", 
   expect(moved.map((ns) => ns / moved[0])).toEqual([1, 3, 6, 8]);
 });
 
-test("a worse level is news after a step that was placed at the same time", () => {
+test("a resend with a higher level counts as new after a resend with the same timestamp", () => {
   const [warning, critical] = [
     resendEvent({ ...sampleAlert, level: WARNING }, "h"),
     resendEvent({ ...sampleAlert, level: CRITICAL }, "h"),

@@ -7,7 +7,7 @@ import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
 
-test("a level change that only later owners have survives a kill of all members", async () => {
+test("a level change that only backup owners have survives a kill of all members", async () => {
   const { cluster, first, second } = await SmallCluster.start();
   second.unreachable.add(first);
   await cluster.raise(CRITICAL, [second]);
@@ -72,18 +72,21 @@ describe("an inline topic", () => {
   test.each([
     ["no member has sent", false],
     ["another member has sent", true],
-  ])("sends an alert once that it knows from the named topic, and that %s", async (_, isSent) => {
-    const { cluster, first, second } = await SmallCluster.start({ size: 2, inline });
-    await first.kill();
-    const alert = await cluster.raise(CRITICAL, isSent ? [second] : []);
-    await cluster.restart(first);
-    const raised = { raisedAt: alert.time.ms * STAMPS_PER_MS, raisedBy: second.rpc.id };
-    first.alerts.nodes.remember(inline, { ...stateOf(alert), ...raised });
-    await cluster.pass(20_000);
-    expect(cluster.sent()).toEqual([0]);
-  });
+  ])(
+    "sends an alert exactly once if it is known from the named topic and %s",
+    async (_, isSent) => {
+      const { cluster, first, second } = await SmallCluster.start({ size: 2, inline });
+      await first.kill();
+      const alert = await cluster.raise(CRITICAL, isSent ? [second] : []);
+      await cluster.restart(first);
+      const raised = { raisedAt: alert.time.ms * STAMPS_PER_MS, raisedBy: second.rpc.id };
+      first.alerts.nodes.remember(inline, { ...stateOf(alert), ...raised });
+      await cluster.pass(20_000);
+      expect(cluster.sent()).toEqual([0]);
+    },
+  );
 
-  test("with the old number does not send its backlog after the others' notifications", async () => {
+  test("that still has its old number does not send a backlog that the other members have sent", async () => {
     const { cluster, first, second, third } = await SmallCluster.start({ inline });
     await third.kill();
     for (const member of [first, second]) member.renumber(renumbered);
@@ -96,7 +99,7 @@ describe("an inline topic", () => {
     expect([cluster.sent(), third.pending]).toEqual([[0, 1], 0]);
   });
 
-  test("that another member has opened since shares the events that were stored as local", async () => {
+  test("shares its locally stored events with a member that has opened the topic since", async () => {
     const { cluster, first, second } = await SmallCluster.start({ size: 2 });
     first.openTask(inline);
     await cluster.pass(1_000);

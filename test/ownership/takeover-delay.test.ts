@@ -86,7 +86,7 @@ const others = (times: readonly number[], holder: number): number[] =>
   times.filter((_, rank) => rank !== holder);
 
 describe("three owners", () => {
-  test("wait by their ranks when nobody works on the ID", () => {
+  test("wait according to their rank if no owner is sending the alert", () => {
     expect(dues(() => {}, 100)).toEqual([100, 100 + DELAY_MS, 100 + 2 * DELAY_MS]);
   });
 
@@ -99,14 +99,17 @@ describe("three owners", () => {
     expect(others(times, 0)).toEqual([pausedUntil + DELAY_MS, pausedUntil + 2 * DELAY_MS]);
   });
 
-  test.each([0, 1, 2])("keep their order behind rank %i, whose HOLD came just now", (holder) => {
-    const silent = 100 + DELAY_MS / HOLDS_PER_DELAY;
-    const times = dues(heldBy(holder, 100), 100);
-    expect(others(times, holder)).toEqual([silent + DELAY_MS, silent + 2 * DELAY_MS]);
-  });
+  test.each([0, 1, 2])(
+    "keep their order while waiting for the owner of rank %i, whose HOLD has just arrived",
+    (holder) => {
+      const silent = 100 + DELAY_MS / HOLDS_PER_DELAY;
+      const times = dues(heldBy(holder, 100), 100);
+      expect(others(times, holder)).toEqual([silent + DELAY_MS, silent + 2 * DELAY_MS]);
+    },
+  );
 
   test.each([0, 1, 2])(
-    "do not wait for rank %i, silent for long when the event comes",
+    "do not wait for a holder of rank %i that has long been silent when the event arrives",
     (holder) => {
       const received = 100 + 10 * DELAY_MS;
       const wanted = [received, received + DELAY_MS, received + 2 * DELAY_MS];
@@ -115,7 +118,7 @@ describe("three owners", () => {
     },
   );
 
-  test("give a member that asked for the log a moment to begin", () => {
+  test("give a higher-ranked owner that has just requested the log a grace period to start sending", () => {
     const due = 100 + DELAY_MS;
     const early = dues(() => {}, 100, [{ rank: 0, at: due - 2 * GRACE_MS }]);
     expect(early).toEqual([100, due, due + DELAY_MS]);
@@ -125,7 +128,7 @@ describe("three owners", () => {
     expect(later).toEqual([100, due, due + DELAY_MS]);
   });
 
-  test("do not wait longer for one that asks again and again", () => {
+  test("do not extend the grace period for an owner that requests the log repeatedly", () => {
     const questions = Array.from({ length: 20 }, (_, i) => ({ rank: 0, at: 100 + i * DELAY_MS }));
     const due = 100 + DELAY_MS;
     const grace = GRACE_MS;

@@ -9,17 +9,23 @@ const STATES_MAX = sized(10_000, 400_000);
 
 const BUDGETS: readonly (readonly [string, Budget])[] = [
   ["two owners, two events", { owners: 2, events: 2 }],
-  ["… a death and a silence", { owners: 2, events: 2, deaths: 1, silences: 1 }],
+  [
+    "two owners, one dies and one is unresponsive",
+    { owners: 2, events: 2, deaths: 1, silences: 1 },
+  ],
   ["three owners", { owners: 3, events: 1 }],
-  ["… one dies", { owners: 3, events: 1, deaths: 1 }],
-  ["… one is silent for long", { owners: 3, events: 1, silences: 1 }],
-  ["… one joins", { owners: 3, events: 1, joins: true }],
-  ["… one joins and one dies", { owners: 3, events: 1, joins: true, deaths: 1 }],
-  ["… two events, one joins, one leaves", { owners: 3, events: 2, joins: true, leaves: 1 }],
+  ["three owners, one dies", { owners: 3, events: 1, deaths: 1 }],
+  ["three owners, one is unresponsive", { owners: 3, events: 1, silences: 1 }],
+  ["three owners, one joins", { owners: 3, events: 1, joins: true }],
+  ["three owners, one joins and one dies", { owners: 3, events: 1, joins: true, deaths: 1 }],
+  [
+    "three owners, two events, one joins and one leaves",
+    { owners: 3, events: 2, joins: true, leaves: 1 },
+  ],
 ];
 
 test.each(BUDGETS)(
-  "%s: each event arrives once and in order, but for what a death or a silence hides",
+  "%s: each event arrives once and in order, unless a crash or an unresponsive owner hides a send",
   (_name, budget) => {
     const { states, broken } = new TurnRule(budget).explore(STATES_MAX);
     expect(broken).toBeUndefined();
@@ -34,9 +40,12 @@ const SLIPS: readonly Slip[] = [
   "joins unseen",
 ];
 
-test.each(SLIPS)("an owner that %s sends twice", (slip) => {
-  const found = BUDGETS.some(
-    ([, budget]) => new TurnRule(budget, slip).explore(STATES_MAX).broken !== undefined,
-  );
-  expect(found).toBe(true);
-});
+test.each(SLIPS)(
+  'the model finds a duplicate send if an owner has the deliberate bug "%s"',
+  (slip) => {
+    const found = BUDGETS.some(
+      ([, budget]) => new TurnRule(budget, slip).explore(STATES_MAX).broken !== undefined,
+    );
+    expect(found).toBe(true);
+  },
+);
