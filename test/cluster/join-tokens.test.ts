@@ -6,7 +6,7 @@ import { JOIN_TOKEN_MS, JOIN_TOKENS_MAX } from "#cluster/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { SeededRandom } from "#lib/random.ts";
 
-test("a token admits once, and not for ever", () => {
+test("a token can be used only once, and expires", () => {
   const clock = new VirtualClock();
   const tokens = new JoinTokens(true, clock, new SeededRandom(1));
   expect([tokens.consume(undefined), tokens.consume(""), tokens.consume("made-up")]).toEqual([
@@ -21,13 +21,13 @@ test("a token admits once, and not for ever", () => {
   expect(tokens.consume(late.token)).toBe(false);
 });
 
-test("beyond the bound the oldest token is no longer good", () => {
+test("the oldest token becomes invalid when the limit is exceeded", () => {
   const tokens = new JoinTokens(true, new VirtualClock(), new SeededRandom(1));
   const issued = Array.from({ length: JOIN_TOKENS_MAX + 1 }, () => tokens.issue().token);
   expect([tokens.consume(issued[0]), tokens.consume(issued[1])]).toEqual([false, true]);
 });
 
-test("where keys or certificates prove who calls, no token is asked for", () => {
+test("no token is required if keys or certificates authenticate the caller", () => {
   const tokens = new JoinTokens(false, new VirtualClock(), new SeededRandom(1));
   expect(tokens.consume(undefined)).toBe(true);
 });

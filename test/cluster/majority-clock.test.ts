@@ -24,23 +24,26 @@ function memberOf(size: number) {
 
 test.each([
   ["is ahead of two that agree", 3, 600, [0, 0], 0],
-  ["is a week behind them", 3, -168 * HOUR, [0, 0], 0],
+  ["is a week behind two that agree", 3, -168 * HOUR, [0, 0], 0],
   ["is a few seconds off", 3, 8, [0, 0], 8],
   ["is correct beside a wrong one", 3, 0, [0, 600], 0],
   ["is one of three that all differ", 3, 600, [0, -600], 600],
-  ["hears only one of two others", 3, 600, [0], 600],
+  ["is compared with only one of two others", 3, 600, [0], 600],
   ["is one of two", 2, 600, [0], 600],
-  ["hears two of four others", 5, 600, [0, 0], 600],
-  ["hears three that agree, and a wrong one", 5, 600, [0, -900, 0, 0], 0],
+  ["is compared with two of four others", 5, 600, [0, 0], 600],
+  ["is compared with three that agree and a wrong one", 5, 600, [0, -900, 0, 0], 0],
   ["is correct beside two that have booted in 1970", 3, 0, [-1.7e9, -1.7e9], 0],
-])("the error of a member whose clock %s", (_, size, own, others, expected) => {
-  const { error, hear, state } = memberOf(size);
-  state.ownError = own;
-  hear(...others);
-  expect(error()).toBe(expected);
-});
+])(
+  "the clock is corrected only if a majority disagrees with it: a member whose clock %s",
+  (_, size, own, others, expected) => {
+    const { error, hear, state } = memberOf(size);
+    state.ownError = own;
+    hear(...others);
+    expect(error()).toBe(expected);
+  },
+);
 
-test("a step of one clock is never seen, and a step of all clocks is followed", () => {
+test("a jump of one member's clock is ignored, and a jump of all clocks is followed", () => {
   const { error, hear, state } = memberOf(3);
   hear(0, 0);
   state.ownError = 600;
@@ -49,7 +52,7 @@ test("a step of one clock is never seen, and a step of all clocks is followed", 
   expect(error()).toBe(600);
 });
 
-test("a member that loses the others keeps its correction until its clock is set", () => {
+test("a member that loses its peers keeps its clock correction until its clock is set", () => {
   const { error, hear, rpc, state } = memberOf(3);
   state.ownError = 600;
   hear(0, 0);

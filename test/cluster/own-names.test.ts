@@ -44,7 +44,7 @@ test("a start waits for a resolver that has to try its second server", async () 
   expect([names.problem, logged]).toEqual(["", []]);
 });
 
-test("a start does not wait for a slower lookup, whose result opens the ports", async () => {
+test("startup does not wait for a slower DNS lookup, and the ports open when it succeeds", async () => {
   const { names, pass, ports, started } = member({ isUp: true, delayMs: 20_000 });
   await pass(NAME_WAIT_MS);
   await started;
@@ -73,7 +73,7 @@ test("a standalone server warns only once", async () => {
   expect(ports.opened).toBe(1);
 });
 
-test("a port that is taken when the name resolves is reported, and tried again", async () => {
+test("a port that is in use when the name resolves is reported, and binding is retried", async () => {
   const { dns, names, pass, ports } = member({ isUp: false, bindErrors: ["address in use"] });
   await pass(0);
   dns.isUp = true;

@@ -50,12 +50,15 @@ test.each([
   ["a successor with its hostname", ["b pod-1 dead", "c pod-1 alive"], ["b"]],
   ["a successor with its peer name", ["b x left n", "c y alive n"], ["b"]],
   ["another peer name on its host", ["b x dead n", "c x alive m"], []],
-  ["an older namesake", ["c pod-1 alive", "b pod-1 dead"], []],
-])("whether a member is forgotten at once follows from %s", async (_case, members, forgotten) => {
-  expect(await open(...members).poll(0, ["a"])).toEqual(forgotten);
-});
+  ["an older member with its hostname", ["c pod-1 alive", "b pod-1 dead"], []],
+])(
+  "a member that is down is forgotten at once only if it was replaced; the cluster has %s",
+  async (_case, members, forgotten) => {
+    expect(await open(...members).poll(0, ["a"])).toEqual(forgotten);
+  },
+);
 
-test("a configured peer is forgotten after the timeout, and is back when it responds", async () => {
+test("a configured peer is forgotten after the timeout, and is restored when it responds", async () => {
   const { poll } = open("b pod-1 dead");
   expect(await poll(TIMEOUT_MS - 1, ["a"], [{}])).toEqual([]);
   expect(await poll(1, ["a"], [{}])).toEqual(["b"]);
@@ -63,7 +66,7 @@ test("a configured peer is forgotten after the timeout, and is back when it resp
   expect(await poll(1, ["a"])).toEqual([]);
 });
 
-test("after a week, a replaced member is removed, but one that was scaled away can still return", async () => {
+test("after a week, a replaced member is removed, but one that left in a scale-down can still return", async () => {
   const { poll, removed } = open("b pod-1 dead", "c pod-2 left", "d pod-1 alive");
   expect(await poll(0, ["a", "d"])).toEqual(["b", "c"]);
   await poll(TOMBSTONE_MS - 1, ["a", "d"]);

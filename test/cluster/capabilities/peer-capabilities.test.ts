@@ -59,11 +59,11 @@ test("members of releases that advertise nothing have the capabilities of those 
   expect(CAPABILITIES[0]).toBe("handler alertmanager");
 });
 
-test("a member that says nonsense is taken to know nothing", () => {
+test("a member with an invalid capability count is assumed to have no capabilities", () => {
   expect(splitCapabilityRole(["worker", "knows=x"], true).capabilityCount).toBe(0);
 });
 
-test("the member that does not know a word is named, with the word", () => {
+test("the error names the missing capability and the member that lacks it", () => {
   const members = [member(1, CAPABILITIES.length), member(2, 3), member(3, 0)];
   const problem = (spec: HandlerSpec): string | undefined =>
     missingCapabilityError(members, () => handlerCapabilities(spec));
@@ -84,21 +84,21 @@ test.each([
   [`"host" == 'a' AND level() >= WARNING AND hour(now()) < 6`, false],
   // Holds for no event, whoever looks.
   ["level() == 'CRITICAL'", false],
-])("only members that see fields send for %s where it needs them: %p", (match, isNew) => {
+])("the match %s requires the capability to match on fields: %p", (match, isNew) => {
   const problem = missingCapabilityError([member(2, CAPABILITY_COUNT_WITH_ZONES)], () =>
     handlerCapabilities(handler({ match })),
   );
   expect(problem?.includes("does not know match on fields") ?? false).toBe(isNew);
 });
 
-test("nobody is asked what a definition says while all members know everything", () => {
+test("a definition's required capabilities are not computed if all members have every capability", () => {
   const unasked = (): readonly string[] => {
     throw new Error("asked");
   };
   expect(missingCapabilityError([member(1, CAPABILITIES.length)], unasked)).toBeUndefined();
 });
 
-test("a check-up names what a member does not understand", () => {
+test("a cluster check lists the handlers that a member does not support", () => {
   const defined = () =>
     ["a", "b"].map((id) => ({
       name: `handler t/${id}`,

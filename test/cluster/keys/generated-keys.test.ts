@@ -76,7 +76,7 @@ describe("member add", () => {
     expect(await agreed(members)).not.toBeNull();
   });
 
-  test("of an older release is refused by an encrypted cluster until encryption is off", async () => {
+  test("of an older release is rejected by an encrypted cluster until encryption is off", async () => {
     const [a, b, old] = await start(3);
     asOlderRelease(old);
     await a.cluster.add(b.rpcAddress);
@@ -87,7 +87,7 @@ describe("member add", () => {
     expect(await agreed(members)).toBeNull();
   });
 
-  test("of an older release first forms an unencrypted cluster, which stays so", async () => {
+  test("of an older release as the first peer forms an unencrypted cluster, which stays unencrypted", async () => {
     const [a, b, old] = await start(3);
     asOlderRelease(old);
     await a.cluster.add(old.rpcAddress);
@@ -113,7 +113,7 @@ test("a standalone member that needs a token ignores gossip until it is added", 
   await agreed(members);
 });
 
-describe("a rotation", () => {
+describe("a key rotation", () => {
   test("follows a removal, and the removed member can be added again", async () => {
     const [a, b, c] = await form(3);
     const before = stateOf(a).key;
@@ -139,7 +139,7 @@ describe("a rotation", () => {
     expect([null, before]).not.toContain(await agreed(all));
   });
 
-  test("follows when a member removes itself", async () => {
+  test("happens when a member removes itself", async () => {
     const [a, b, c] = await form(3);
     const before = stateOf(a).key;
     await c.cluster.remove(c.id);
@@ -147,23 +147,26 @@ describe("a rotation", () => {
     expect(await agreed([a, b])).not.toBeNull();
   });
 
-  test.each(["accept", "use"])("is finished by others if its member dies at %s", async (stage) => {
-    const [a, b, c] = await form(3);
-    const before = stateOf(a).key;
-    const killed = Promise.withResolvers<void>();
-    let isKilled = false;
-    b.cluster.keys.onChange(() => {
-      if (stateOf(b).stage !== stage || isKilled) return;
-      isKilled = true;
-      killed.resolve(a.kill());
-    });
-    a.cluster.setEncryption(true).catch(() => {});
-    await killed.promise;
-    const key = await agreed([b, c]);
-    expect(key).not.toBe(before);
-    await a.start();
-    expect(await agreed(members)).toBe(key);
-  });
+  test.each(["accept", "use"])(
+    "is finished by the others if the member that started it dies at the stage %s",
+    async (stage) => {
+      const [a, b, c] = await form(3);
+      const before = stateOf(a).key;
+      const killed = Promise.withResolvers<void>();
+      let isKilled = false;
+      b.cluster.keys.onChange(() => {
+        if (stateOf(b).stage !== stage || isKilled) return;
+        isKilled = true;
+        killed.resolve(a.kill());
+      });
+      a.cluster.setEncryption(true).catch(() => {});
+      await killed.promise;
+      const key = await agreed([b, c]);
+      expect(key).not.toBe(before);
+      await a.start();
+      expect(await agreed(members)).toBe(key);
+    },
+  );
 
   test("reaches a member that was down, but not one that was removed while it was down", async () => {
     const [a, b, down, removed] = await form(4);

@@ -76,7 +76,7 @@ describe("owners", () => {
     expect(effectiveRedundancy(configured)).toBe(expected);
   });
 
-  test("a stand-in acts for a member that is gone, and its home stays", () => {
+  test("a stand-in acts for an owner that is down, and the regular owners do not change", () => {
     const well = ranked(view([2, 2, 2, 2])).of("t");
     const [first = memberId(1)] = well.home;
     const without = ranked(view([2, 2, 2, 2]), [first]).of("t");
@@ -84,7 +84,7 @@ describe("owners", () => {
     expect(without.acting).toEqual(well.ranking.slice(1, 3));
   });
 
-  test("adding a member moves only topics that gain it, about R/(N+1) of them", () => {
+  test("adding a member moves only the topics that it now owns, about R/(N+1) of them", () => {
     const before = ranked(view([2, 2, 2, 2]));
     const after = ranked(view([2, 2, 2, 2, 2]));
     let moved = 0;
@@ -115,6 +115,6 @@ describe("owners", () => {
   });
 });
 
-test("checksums distinguish where one text ends and the next begins", () => {
+test("checksums distinguish where one string ends and the next begins", () => {
   expect(digestOf("ab", "c")).not.toBe(digestOf("a", "bc"));
 });

@@ -41,33 +41,33 @@ function placement(): TaskPlacement {
   return new TaskPlacement({ goneMs: GONE, returnMs: RETURN });
 }
 
-describe("who is to run a task", () => {
+describe("task assignment", () => {
   test.each([
     [2, ids(3, 2)],
     [1, ids(3)],
     [0, ids(3, 2, 1)],
     [9, ids(3, 2, 1)],
-  ])("with redundancy %d the first of the ranking", (redundancy, wanted) => {
+  ])("with redundancy %d, the highest-ranked members run the task", (redundancy, wanted) => {
     const places = placement();
     places.update(view(3, {}, redundancy), 0);
     expect(places.assignees(task, nobody)).toEqual(wanted);
   });
 
-  test("all where each sees a part of the points, but for those that cannot", () => {
+  test("a task with partitioned input runs on all members that are able to run it", () => {
     const places = placement();
     places.update(view(3, {}, 1), 0);
     expect(places.assignees(task, nobody, "all")).toEqual(ids(3, 2, 1));
     expect(places.assignees(task, (id) => id === memberId(2), "all")).toEqual(ids(3, 1));
   });
 
-  test("a member that cannot is passed over", () => {
+  test("a member that cannot run the task is skipped", () => {
     const places = placement();
     places.update(view(3), 0);
     expect(places.assignees(task, (id) => id === memberId(3))).toEqual(ids(2, 1));
     expect(places.assignees(task, () => true)).toEqual([]);
   });
 
-  test("members in different zones, also when one of them is out; it moves when a member does", () => {
+  test("a task runs in different zones, even if a member is down, and moves when a member changes its zone", () => {
     const zones = ["east", "west", "west"];
     const placed = (
       at: readonly string[],
@@ -88,7 +88,7 @@ describe("who is to run a task", () => {
     expect(moved.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
-  test("over many tasks members share the work", () => {
+  test("many tasks are spread evenly over the members", () => {
     const places = placement();
     places.update(view(4, {}, 1), 0);
     const counts = new Map<MemberId, number>();
@@ -100,9 +100,9 @@ describe("who is to run a task", () => {
   });
 });
 
-describe("a member that goes", () => {
+describe("a member that goes down", () => {
   test.each(["dead", "left"] as const)(
-    "%s is passed over after the delay, not before",
+    "with the status %s loses its tasks only after the delay",
     (status) => {
       const places = placement();
       places.update(view(3), 0);
@@ -116,7 +116,7 @@ describe("a member that goes", () => {
     },
   );
 
-  test.each(["suspect", "leaving"] as const)("%s is not gone", (status) => {
+  test.each(["suspect", "leaving"] as const)("keeps its tasks while its status is %s", (status) => {
     const places = placement();
     places.update(view(3), 0);
     places.update(view(3, { 3: status }), 1);
@@ -124,7 +124,7 @@ describe("a member that goes", () => {
     expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
-  test("and is back within the delay keeps its tasks", () => {
+  test("and returns within the delay keeps its tasks", () => {
     const places = placement();
     places.update(view(3), 0);
     places.update(view(3, { 3: "dead" }), 1);
@@ -134,7 +134,7 @@ describe("a member that goes", () => {
     expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
-  test("and comes back gets them when it has been there for long enough", () => {
+  test("and returns later gets its tasks back once it has been up for long enough", () => {
     const places = placement();
     places.update(view(3), 0);
     places.update(view(3, { 3: "dead" }), 0);
@@ -147,7 +147,7 @@ describe("a member that goes", () => {
     expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
-  test("and flaps gets none", () => {
+  test("and keeps flapping gets no tasks", () => {
     const places = placement();
     places.update(view(3, { 3: "dead" }), 0);
     places.update(view(3, { 3: "dead" }), GONE);
@@ -159,7 +159,7 @@ describe("a member that goes", () => {
     }
   });
 
-  test("stands in at once when too few are left", () => {
+  test("and returns gets tasks at once if too few members are left", () => {
     const places = placement();
     places.update(view(3, { 3: "dead" }), 0);
     places.update(view(3, { 3: "dead" }), GONE);
@@ -180,7 +180,7 @@ describe("a member that goes", () => {
 });
 
 describe("a member that starts", () => {
-  test("believes others that it is out, until it has been there for long enough", () => {
+  test("accepts that others have excluded it, until it has been up for long enough", () => {
     const places = placement();
     const mine = taskFor([1, 2, 3]);
     places.update(view(3), 50);
@@ -191,7 +191,7 @@ describe("a member that starts", () => {
     expect(places.assignees(mine, nobody)).toEqual(ids(1, 2));
   });
 
-  test("a dead member that others call out is out without a wait", () => {
+  test("immediately excludes a dead member that others have excluded", () => {
     const places = placement();
     places.update(view(3, { 3: "dead" }), 0);
     places.exclude(memberId(3), 0);
@@ -199,7 +199,7 @@ describe("a member that starts", () => {
     expect(places.nextAt()).toBeUndefined();
   });
 
-  test("what is said of unknown members changes nothing", () => {
+  test("ignores the exclusion of an unknown member", () => {
     const places = placement();
     places.update(view(2), 0);
     places.exclude(memberId(9), 0);

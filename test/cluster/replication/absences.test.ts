@@ -188,7 +188,7 @@ test.each(["start", "remove"])(
   },
 );
 
-test("a definition that a joining member brought along stays deleted", async () => {
+test("a definition that came from a joining member stays deleted after its deletion", async () => {
   const cluster = await Cluster.of(1, 2);
   await cluster.add(3, "a");
   cluster.expectIds("a");

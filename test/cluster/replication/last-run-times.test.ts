@@ -16,7 +16,7 @@ function members() {
   return sites as [(typeof sites)[0], (typeof sites)[0], (typeof sites)[0]];
 }
 
-test("outlives the member that did it, and the later time counts", async () => {
+test("a last run time survives the loss of the member that recorded it, and the latest time wins", async () => {
   const [a, b, c] = members();
   a.times.done("main:t:n", "increase web", 5);
   a.times.done("main:t:n", "increase web", 3);
@@ -28,7 +28,7 @@ test("outlives the member that did it, and the later time counts", async () => {
   }
 });
 
-test("is asked for by a member that was away meanwhile; one of an earlier release is no error", async () => {
+test("a member that was away fetches the last run times, and tolerates a peer of an earlier release", async () => {
   const [a, b, c] = members();
   c.member.reachable = false;
   a.times.done("main:t:n", "decrease web", 5);

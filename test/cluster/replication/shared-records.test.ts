@@ -119,7 +119,7 @@ const ark: Boat = { id: "ark", crew: 8 };
 describe("a secret record", () => {
   const secretBoats = sharedRecord<Boat>({ ...boats, isSecret: true });
 
-  test("stays on its member until both sides are encrypted, and is synced then", async () => {
+  test("is not replicated until both members use encryption, and is synced then", async () => {
     const { site, link, advance, restart } = membersWith(0, 0, 0);
     const [a, b, c] = [1, 2, 3].map((n) => site(n).shared.of(secretBoats));
     await link();
@@ -153,7 +153,7 @@ describe("a secret record", () => {
 });
 
 describe("an edit", () => {
-  test("is on all members, which are notified of it, and on disk", async () => {
+  test("reaches all members, notifies their listeners, and is stored on disk", async () => {
     const { site, restart } = membersWith(0, 0, 0);
     const [a, b] = [site(1).boats(), site(2).boats()];
     const saved = await a.put(ark);
@@ -166,7 +166,7 @@ describe("an edit", () => {
     expect(restart(2).boats().list()).toEqual([ark]);
   });
 
-  test("names the members that are there and have not got it", async () => {
+  test("reports the live members that have not received it", async () => {
     const { site, link, advance } = membersWith(0, 0, 0);
     const [a, c] = [site(1).boats(), site(3).boats()];
     site(3).member.reachable = false;
@@ -185,7 +185,7 @@ describe("an edit", () => {
     expect(await late.everywhere()).toEqual(["host2:9092"]);
   });
 
-  test("that is made later wins, whichever member made more of them", async () => {
+  test("that is made later wins, even if another member made more edits", async () => {
     const { site, advance, link } = membersWith(0, 0);
     const [a, b] = [site(1).boats(), site(2).boats()];
     site(1).member.reachable = false;
@@ -200,7 +200,7 @@ describe("an edit", () => {
     ]);
   });
 
-  test("wins over what it replaces, though that was made by a clock that is a year ahead", async () => {
+  test("wins over the version that it replaces, even if that came from a clock that is a year ahead", async () => {
     const { site } = membersWith(0, 365 * DAY);
     const [a, b] = [site(1).boats(), site(2).boats()];
     await (await b.put(ark)).everywhere();
@@ -211,7 +211,7 @@ describe("an edit", () => {
     expect(site(1).shared.digest).toBe(site(2).shared.digest);
   });
 
-  test("is refused in one line when it is too much", async () => {
+  test("is rejected with a short error if it exceeds a limit", async () => {
     const { site } = membersWith(0);
     const a = site(1).boats();
     for (const id of ["a", "b", "c"]) await a.put({ id, crew: 1 });
@@ -229,7 +229,7 @@ describe("an edit", () => {
 });
 
 describe("a deletion", () => {
-  test("holds against a member that was away", async () => {
+  test("is not undone by a member that was away", async () => {
     const { site, link } = membersWith(0, 0);
     const [a, b] = [site(1).boats(), site(2).boats()];
     await (await a.put(ark)).everywhere();
@@ -242,7 +242,7 @@ describe("a deletion", () => {
     expect(site(2).changes.at(-1)).toEqual({ id: "ark", now: undefined, before: ark });
   });
 
-  test("holds against a member that was away for longer than it is remembered", async () => {
+  test("is not undone by a member that was away for more than a week", async () => {
     const { site, link, advance, restart } = membersWith(0, 0);
     const a = site(1).boats();
     await link();
@@ -257,7 +257,7 @@ describe("a deletion", () => {
     expect([a.list(), back.list()]).toEqual(Array(2).fill([{ id: "new", crew: 1 }]));
   });
 
-  test("does not take what one member made while all others were away for that long", async () => {
+  test("is not assumed for a record that was created while all other members were away for a week", async () => {
     const { site, link, advance, restart } = membersWith(0, 0);
     const a = site(1).boats();
     await link();
@@ -271,7 +271,7 @@ describe("a deletion", () => {
 });
 
 describe("a member that joins", () => {
-  test("takes the cluster's, gives what only it has, and keeps all when it is removed", async () => {
+  test("adopts the cluster's records, contributes its own, and keeps all of them when it is removed", async () => {
     const [clock, network] = [new VirtualClock({ ms: 100 * DAY, ns: 0 }), new FakeNetwork()];
     const [a, b] = [1, 2].map((n) => new Site(network.add(n), clock));
     if (a === undefined || b === undefined) throw new Error("no members");
@@ -294,7 +294,7 @@ describe("a member that joins", () => {
     expect(theirs.size).toBe(2);
   });
 
-  test("is equal at once although the other has not yet forgotten an old deletion", async () => {
+  test("is in sync at once, although the other member still has an expired tombstone", async () => {
     const [clock, network] = [new VirtualClock({ ms: 100 * DAY, ns: 0 }), new FakeNetwork()];
     const sites = [1, 2].map((n) => new Site(network.add(n), clock, undefined, 30 * DAY));
     const [a, b] = sites;
@@ -311,7 +311,7 @@ describe("a member that joins", () => {
 });
 
 describe("a member of another release", () => {
-  test("that does not know the kind keeps its records for others", async () => {
+  test("that does not know a record kind still stores and forwards its records", async () => {
     const { site, link, restart } = membersWith(0, 0, 0);
     const a = site(1).boats();
     site(3).member.reachable = false;
@@ -324,7 +324,7 @@ describe("a member of another release", () => {
     expect(c.list()).toEqual([ark]);
   });
 
-  test("that knows no shared records at all disturbs nobody, and has them after its upgrade", async () => {
+  test("without shared records causes no errors, and gets the records after its upgrade", async () => {
     const { site, link, advance, restart } = membersWith(0, 0);
     for (const call of ["push-shared", "sync-shared"]) site(2).member.lacks.add(call);
     await link();
@@ -340,7 +340,7 @@ describe("a member of another release", () => {
     expect([again.list(), upgraded.list()]).toEqual([[ark], [ark]]);
   });
 
-  test("that knows fewer fields keeps the others when it changes a record", async () => {
+  test("that knows fewer fields preserves the unknown fields when it edits a record", async () => {
     const { site } = membersWith(0, 0);
     const [old, later] = [site(1).boats(), site(2).shared.of(paintedBoats)];
     await (await later.put({ ...ark, colour: "red" })).everywhere();
@@ -348,7 +348,7 @@ describe("a member of another release", () => {
     expect(later.get("ark")).toEqual({ id: "ark", crew: 2, colour: "red" });
   });
 
-  test("whose records cannot be read here harms no other record", async () => {
+  test("whose records cannot be decoded locally does not affect other records", async () => {
     const { site } = membersWith(0, 0);
     const strange = site(1).shared.of(
       sharedRecord({
@@ -379,7 +379,7 @@ test("a listener that fails is logged, and the change still applies", async () =
   expect(fields).toMatchObject({ kind: "boat", err: "cannot follow" });
 });
 
-test("a kind is opened once, under a name that can be a key", () => {
+test("a record kind can be opened only once, and needs a valid name", () => {
   const { site } = membersWith(0);
   expect(site(1).boats()).toBe(site(1).boats());
   expect(() => site(1).shared.of(paintedBoats)).toThrow("open already");
@@ -388,20 +388,20 @@ test("a kind is opened once, under a name that can be a key", () => {
   }
 });
 
-describe("what is no shared record is refused", () => {
+describe("a malformed shared record is rejected", () => {
   const edit = [1, memberId(1), 5];
   test.each([
     ["a key without a kind", [["ark", {}, ...edit]]],
     ["a key without an ID", [["boat/", {}, ...edit]]],
     ["a key that is too long", [[`boat/${"x".repeat(1100)}`, {}, ...edit]]],
-    ["fields that are none", [["boat/ark", [], ...edit]]],
-    ["a version that is none", [["boat/ark", {}, 0.5, memberId(1), 5]]],
+    ["fields that are not an object", [["boat/ark", [], ...edit]]],
+    ["an invalid version", [["boat/ark", {}, 0.5, memberId(1), 5]]],
   ])("%s", (_title, definitions) => {
     expect(() => pushShared.parseRequest({ definitions })).toThrow();
   });
 });
 
-test("records that are saved together reach the other members, and respect the limit together", async () => {
+test("records that are saved together reach the other members, and count towards the limit as one batch", async () => {
   const { site, link, advance } = membersWith(0, 0);
   const [own, other] = [site(1).boats(), site(2).boats()];
   await link();

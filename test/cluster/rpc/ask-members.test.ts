@@ -5,7 +5,7 @@ import { serve } from "#cluster/rpc/typed-calls.ts";
 import { allowUnreadable } from "#test/support/read-back.ts";
 import { FakeNetwork } from "./fake-network.ts";
 
-test("each other member either responds or is missing with its reason", async () => {
+test("each other member either responds or is reported as missing, with a reason", async () => {
   using _ = allowUnreadable();
   const network = new FakeNetwork();
   const numbers = [1, 2, 3, 4, 5, 6];

@@ -91,14 +91,14 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   }),
 };
 
-test("every call has golden texts of its request and of its answer, and only calls have", () => {
+test("every call has golden samples of its request and response, and there are no other samples", () => {
   const parts = new Set(samples.map(({ call, part }) => `${call} ${part}`));
   const wanted = CALLS.flatMap(({ name }) => [`${name} request`, `${name} answer`]);
   expect([...parts].sort()).toEqual(wanted.sort());
 });
 
 test.each(samples.map((sample) => [`${sample.call} ${sample.part}`, sample] as const))(
-  "%s is read, and written as it was",
+  "the %s is decoded and encoded again unchanged",
   (name, { call: callName, part, wire }) => {
     const call = CALLS.find((one) => one.name === callName);
     if (call === undefined) throw new Error("no such call");

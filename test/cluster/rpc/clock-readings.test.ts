@@ -71,7 +71,7 @@ function pair() {
 }
 
 describe("the clock of the other member", () => {
-  test("is read by a ping in the silence, as exactly as the answer was quick", async () => {
+  test("is measured by a ping on an idle connection, with an error bound from the round-trip time", async () => {
     const { ours, theirs, pass } = pair();
     pass(PING_AFTER_MS);
     ours.connection.tick(false);
@@ -82,7 +82,7 @@ describe("the clock of the other member", () => {
     expect(ours.readings).toEqual([{ offsetMs: AHEAD_MS + 10, errorMs: 21 }]);
   });
 
-  test("is read although calls leave no silence", async () => {
+  test("is measured even if the connection is never idle", async () => {
     const { ours, theirs, pass } = pair();
     const notice = encodeRpcFrame({ kind: "one-way", call: 0, type: 9, deadlineMs: 0 }, "1");
     for (let ms = 0; ms <= 2 * CLOCK_AFTER_MS; ms += TICK_MS) {
@@ -96,7 +96,7 @@ describe("the clock of the other member", () => {
     expect(ours.readings).toEqual(Array(2).fill({ offsetMs: AHEAD_MS, errorMs: 1 }));
   });
 
-  test("stays unknown where a released member answers, or an earlier ping is answered", async () => {
+  test("stays unknown if the pong comes from an older release or belongs to another ping", async () => {
     const { ours, theirs, pass } = pair();
     pass(PING_AFTER_MS);
     ours.connection.tick(false);
@@ -109,7 +109,7 @@ describe("the clock of the other member", () => {
     expect([ours.readings, ours.closed]).toEqual([[], []]);
   });
 
-  test("that is no number ends the connection", async () => {
+  test("closes the connection if its value is not a number", async () => {
     const { ours, theirs, pass } = pair();
     pass(PING_AFTER_MS);
     ours.connection.tick(false);
@@ -136,7 +136,7 @@ describe("an unused connection that may be silent for ten seconds", () => {
     return ms;
   }
 
-  test("leaves the usual time for the response to its ping", () => {
+  test("allows the usual timeout for the response to its ping", () => {
     expect(closedAfterMs(() => PING_AFTER_MS)).toBe(4_000);
     expect(closedAfterMs(() => UNUSED_MS)).toBe(12_750);
   });
@@ -151,19 +151,24 @@ describe("an unused connection that may be silent for ten seconds", () => {
 });
 
 test.each([
-  ["a quicker one wins", { offsetMs: 5, errorMs: 30 }, { offsetMs: 9, errorMs: 2 }, 9],
   [
-    "a slower one that agrees is passed over",
+    "the one with the shorter round trip wins",
+    { offsetMs: 5, errorMs: 30 },
+    { offsetMs: 9, errorMs: 2 },
+    9,
+  ],
+  [
+    "a slower one that agrees is ignored",
     { offsetMs: 9, errorMs: 2 },
     { offsetMs: 60, errorMs: 70 },
     9,
   ],
   [
-    "one that contradicts wins: the clock was set",
+    "a contradicting new one wins, because the clock was set",
     { offsetMs: 9000, errorMs: 2 },
     { offsetMs: 60, errorMs: 70 },
     60,
   ],
-])("of two readings %s", (_title, known, heard, offsetMs) => {
+])("of two clock readings, %s", (_title, known, heard, offsetMs) => {
   expect(betterReading(known, heard).offsetMs).toBe(offsetMs);
 });

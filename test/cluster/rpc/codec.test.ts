@@ -23,7 +23,7 @@ test.each([
   ["ping", "0000000d060000000500070000138868 69"],
   ["pong", "0000000d070000000500070000138868 69"],
   ["done", "0000000d080000000500070000138868 69"],
-] as const)("the bytes of a %s do not change", (kind: RpcFrameKind, expected) => {
+] as const)("the wire format of a %s frame does not change", (kind: RpcFrameKind, expected) => {
   const frame = encodeRpcFrame({ kind, call: 5, type: 7, deadlineMs: 5000 }, "hi");
   expect(Buffer.from(frame).toString("hex")).toBe(expected.replace(" ", ""));
   const back = decodeRpcFrame(frame.subarray(4));
@@ -35,11 +35,11 @@ test.each([
   ["short", new Uint8Array(10)],
   ["of kind 0", new Uint8Array(11)],
   ["of kind 9", new Uint8Array(11).fill(9)],
-])("a frame %s is refused", (_title, body) => {
+])("a frame that is %s is rejected", (_title, body) => {
   expect(() => decodeRpcFrame(body)).toThrow(WireError);
 });
 
-test("the calls that a done frame answers survive the wire", () => {
+test("the call numbers in a done frame survive encoding and decoding", () => {
   const frame = encodeDoneFrame([1, 0xffffffff, 7]);
   expect(Buffer.from(frame).toString("hex")).toBe(
     "00000017 08 00000000 0000 00000000 00000001ffffffff00000007".replaceAll(" ", ""),
@@ -48,7 +48,7 @@ test("the calls that a done frame answers survive the wire", () => {
   expect(() => decodeDoneCalls(new Uint8Array(5))).toThrow(WireError);
 });
 
-test("payloads survive the wire, big integers with every digit", () => {
+test("payloads survive encoding and decoding, and big integers keep every digit", () => {
   fc.assert(
     fc.property(fc.json(), (json) => {
       const value: unknown = JSON.parse(json);
@@ -64,12 +64,12 @@ test("payloads survive the wire, big integers with every digit", () => {
 test.each([
   ["not JSON", bytes("{")],
   ["not UTF-8", new Uint8Array([0x22, 0xff, 0x22])],
-])("a payload that is %s is refused", (_title, payload) => {
+])("a payload that is %s is rejected", (_title, payload) => {
   expect(() => decodePayload(payload, false)).toThrow(WireError);
   expect(() => decodePayload(payload, true)).toThrow(WireError);
 });
 
-test("a payload for several members is encoded once, when it is first asked for", () => {
+test("a payload for several members is encoded only once, on first use", () => {
   let times = 0;
   const payload = new EncodedPayload({
     toJSON() {
@@ -82,12 +82,12 @@ test("a payload for several members is encoded once, when it is first asked for"
   expect(times).toBe(1);
 });
 
-test("bytes that are not UTF-8 do not spoil the next payload", () => {
+test("invalid UTF-8 does not corrupt the next payload", () => {
   expect(() => decodePayload(new Uint8Array([0x22, 0xe2, 0x82]), false)).toThrow(WireError);
   expect(decodePayload(bytes('"ä"'), false)).toBe("ä");
 });
 
-test("what JSON cannot say is refused before it is sent", () => {
+test("a value that JSON cannot represent is rejected before it is sent", () => {
   const loop: Record<string, unknown> = {};
   loop["self"] = loop;
   expect(() => encodePayload(loop)).toThrow(WireError);

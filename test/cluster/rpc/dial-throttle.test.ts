@@ -73,14 +73,14 @@ function memberOf(place: number): MemberView {
 }
 
 describe("new members", () => {
-  test("a few are dialled at once", () => {
+  test("a small number of them are dialled at once", () => {
     const dialler = new Dialler();
     dialler.clock.advance(DIAL_QUIET_MS + 1);
     dialler.meet(1 + DIAL_BURST_MAX);
     expect(dialler.dials.map(({ place }) => place)).toEqual([2, 3, 4, 5]);
   });
 
-  test("one more than that waits until no further one comes, longer the more there are", () => {
+  test("a larger number are dialled after a quiet period that grows with their number", () => {
     const dialler = new Dialler();
     dialler.clock.advance(1_000);
     const fresh = DIAL_BURST_MAX + 1;
@@ -94,7 +94,7 @@ describe("new members", () => {
     expect(dialler.dials).toEqual(wanted);
   });
 
-  test("each that comes begins the wait anew, and the wait has an end", () => {
+  test("each further member restarts the quiet period, up to a maximum delay", () => {
     const dialler = new Dialler();
     dialler.clock.advance(1_000);
     const eachMs = DIAL_QUIET_MS - 1;
@@ -109,7 +109,7 @@ describe("new members", () => {
     expect(dialler.dials[0]).toEqual({ place: 2, at: 1_000 + DIAL_DELAY_MAX_MS });
   });
 
-  test("a call dials without waiting, and nobody else", async () => {
+  test("a call dials its target at once, and no other member", async () => {
     const dialler = new Dialler();
     dialler.clock.advance(1_000);
     dialler.meet(20);

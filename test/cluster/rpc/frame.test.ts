@@ -19,7 +19,7 @@ test("a frame is its length in four big-endian bytes and its body", () => {
   expect(Buffer.from(encodeFrame(new Uint8Array([7, 8]))).toString("hex")).toBe("000000020708");
 });
 
-test("bodies come out whole and in order, however the stream is cut", () => {
+test("frame bodies are returned whole and in order, however the stream is split", () => {
   const bodies = fc.array(fc.uint8Array({ minLength: 1, maxLength: 5000 }), { maxLength: 8 });
   const cuts = fc.array(fc.integer({ min: 1, max: 3000 }), { minLength: 1, maxLength: 50 });
   fc.assert(
@@ -48,12 +48,12 @@ describe.each([
   const first = encodeFrame(new Uint8Array(4096));
 
   test.each([
-    ["a first frame of 4 KiB passes", [first], true],
-    ["a first frame of one byte more does not", [prefix(4097)], false],
-    ["a later frame of the limit passes", [first, prefix(max)], true],
-    ["a later frame of one byte more does not", [first, prefix(max + 1)], false],
-    ["an empty frame does not", [prefix(0)], false],
-    ["the largest length there is does not", [first, prefix(0xffffffff)], false],
+    ["a first frame of 4 KiB is accepted", [first], true],
+    ["a first frame of 4 KiB plus one byte is rejected", [prefix(4097)], false],
+    ["a later frame at the size limit is accepted", [first, prefix(max)], true],
+    ["a later frame one byte over the limit is rejected", [first, prefix(max + 1)], false],
+    ["an empty frame is rejected", [prefix(0)], false],
+    ["the largest possible length is rejected", [first, prefix(0xffffffff)], false],
   ])("%s", (_title, chunks, passes) => {
     const cutter = new FrameSplitter(limits);
     const run = (): void => {
@@ -64,21 +64,21 @@ describe.each([
   });
 });
 
-test("an announced length costs nothing until bytes arrive", () => {
+test("an announced frame length uses no buffer space until the bytes arrive", () => {
   const cutter = new FrameSplitter(RPC_FRAMES);
   cutter.trust();
   collect(cutter, [encodeFrame(new Uint8Array(1)), prefix(RPC_FRAMES.max)]);
   expect(cutter.pendingBytes).toBe(4);
 });
 
-test("the bound of the first frame holds until the peer is trusted, whatever came before", () => {
+test("the size limit of the first frame applies to every frame until the peer is trusted", () => {
   const cutter = new FrameSplitter(GOSSIP_FRAMES);
   const small = encodeFrame(new Uint8Array(10));
   expect(collect(cutter, [small, small]).length).toBe(2);
   expect(() => collect(cutter, [prefix(4097)])).toThrow(WireError);
 });
 
-test("after an error the stream stays refused", () => {
+test("after an error, all further data of the stream is rejected", () => {
   const cutter = new FrameSplitter(GOSSIP_FRAMES);
   expect(() => collect(cutter, [prefix(0)])).toThrow("empty frame");
   expect(() => collect(cutter, [encodeFrame(new Uint8Array(1))])).toThrow("empty frame");

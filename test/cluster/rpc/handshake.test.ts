@@ -153,11 +153,11 @@ function vectors(): Record<string, string> {
   };
 }
 
-test("the bytes of everything that is sealed do not change", () => {
+test("the wire format of encrypted packets, handshakes and frames does not change", () => {
   expect(vectors()).toEqual(golden);
 });
 
-test("the golden packets open, at the other end only", () => {
+test("the golden packets can be decrypted only by the receiving end", () => {
   const bytes = (name: string): Uint8Array => Buffer.from(golden[name] ?? "", "hex");
   const gossip = sealedPair("tcp 1", "sync");
   const opened = codec(false).open(bytes("datagram"), 9000);
@@ -170,30 +170,86 @@ test("the golden packets open, at the other end only", () => {
   expect(at(sealedPair("rpc 1", "rpc").acceptor, "opening")).toBe("bad-seal");
 });
 
-describe("who agrees with whom", () => {
+describe("encryption negotiation", () => {
   const plain = "plain";
   const sealed = "sealed";
   test.each<[string, Uint8Array[], boolean, Uint8Array[], boolean, string]>([
-    ["no keys", [], false, [], false, plain],
-    ["one common key", [k1], false, [k1], false, sealed],
-    ["the steps of a rotation: appended", [k1], false, [k1, k2], false, sealed],
-    ["moved to the front", [k1, k2], false, [k2, k1], false, sealed],
-    ["the old one deleted", [k2, k1], false, [k2], false, sealed],
-    ["another key", [k1], false, [k2], false, "acceptor: unknown-key"],
+    ["two members without keys connect unencrypted", [], false, [], false, plain],
+    ["two members with the same key connect encrypted", [k1], false, [k1], false, sealed],
+    ["members connect after one has appended a new key", [k1], false, [k1, k2], false, sealed],
     [
-      "the acceptor seals with one that we lack",
+      "members connect after one has made the new key primary",
+      [k1, k2],
+      false,
+      [k2, k1],
+      false,
+      sealed,
+    ],
+    ["members connect after one has deleted the old key", [k2, k1], false, [k2], false, sealed],
+    [
+      "members with different keys do not connect",
+      [k1],
+      false,
+      [k2],
+      false,
+      "acceptor: unknown-key",
+    ],
+    [
+      "the dialler rejects an acceptor that encrypts with an unknown key",
       [k1],
       false,
       [k2, k1],
       false,
       "dialler: unknown-key",
     ],
-    ["keys at a plain one", [k1], false, [], false, "acceptor: sealed-without-keys"],
-    ["plain at one with keys", [], false, [k1], false, "acceptor: plain-with-keys"],
-    ["keys that take plain, at a plain one", [k1], true, [], false, plain],
-    ["plain at keys that take it", [], false, [k1], true, plain],
-    ["both switching", [k1], true, [k1], true, sealed],
-    ["both switching, to different keys", [k1], true, [k2], true, "acceptor: unknown-key"],
+    [
+      "an acceptor without keys rejects an encrypting dialler",
+      [k1],
+      false,
+      [],
+      false,
+      "acceptor: sealed-without-keys",
+    ],
+    [
+      "an acceptor with keys rejects an unencrypted dialler",
+      [],
+      false,
+      [k1],
+      false,
+      "acceptor: plain-with-keys",
+    ],
+    [
+      "a dialler that accepts plaintext connects unencrypted to a member without keys",
+      [k1],
+      true,
+      [],
+      false,
+      plain,
+    ],
+    [
+      "a dialler without keys connects unencrypted to a member that accepts plaintext",
+      [],
+      false,
+      [k1],
+      true,
+      plain,
+    ],
+    [
+      "members with the same key connect encrypted although both accept plaintext",
+      [k1],
+      true,
+      [k1],
+      true,
+      sealed,
+    ],
+    [
+      "members with different keys do not connect although both accept plaintext",
+      [k1],
+      true,
+      [k2],
+      true,
+      "acceptor: unknown-key",
+    ],
   ])("%s", (_title, own, ownPlain, theirs, theirPlain, expected) => {
     const met = greet(
       side(true, own, { acceptPlain: ownPlain }),
@@ -206,7 +262,7 @@ describe("who agrees with whom", () => {
     }
   });
 
-  test("members of different clusters do not agree, although they share a key", () => {
+  test("members of different clusters do not connect, although they share a key", () => {
     const other = side(false, [k1]);
     const met = greet(side(true, [k1]), {
       ...other,
@@ -216,7 +272,7 @@ describe("who agrees with whom", () => {
   });
 });
 
-test("no changed bit of a greeting passes, and no flight of another one", () => {
+test("a handshake fails if any bit is flipped, or if another message is sent as the proof", () => {
   const [dials, accepts] = [side(true, [k1]), side(false, [k1])];
   const dialled = new DiallerHandshake(dials.options, dials.hello);
   const first = dialled.hello;
@@ -248,7 +304,7 @@ test("no changed bit of a greeting passes, and no flight of another one", () => 
 });
 
 describe("the key ring", () => {
-  test("a key keeps what is known of it at every place of the list, and loses it with its deletion", () => {
+  test("a key keeps its usage statistics when the list is reordered, and loses them when it is deleted", () => {
     const ring = new KeyRing(systemCrypto);
     ring.set([k1, k2, k1], false);
     expect(ring.keys.length).toBe(2);
@@ -274,7 +330,7 @@ describe("the key ring", () => {
     expect(seen(500 + KEY_USE_MS)).toBe(false);
   });
 
-  test("reports are merged: seen by either is seen, and fingerprints reveal nothing else", () => {
+  test("a merged report shows a key as seen if either report does, and identifies keys only by fingerprint", () => {
     const [a, b] = [new KeyRing(systemCrypto), new KeyRing(systemCrypto)];
     for (const ring of [a, b]) ring.set([k1, k2], true);
     a.recordUse(a.keys[0], 0);
@@ -287,7 +343,7 @@ describe("the key ring", () => {
   });
 });
 
-test("warnings come at once, then once a minute with what was dropped meanwhile, for keys alone", () => {
+test("key errors are logged at once, then once a minute with a count, and other drops are not logged", () => {
   const lines: unknown[] = [];
   const warnings = new KeyWarnings("gossip", (_message, { reason, from, count }) =>
     lines.push([reason, from, count]),

@@ -36,11 +36,11 @@ test("the layout of HELLO does not change", () => {
   expect(decodeHello(Buffer.from(GOLDEN_HEX, "hex"))).toEqual(golden);
 });
 
-test("a longer HELLO is read and its end ignored", () => {
+test("a longer HELLO is accepted, and its extra bytes are ignored", () => {
   expect(decodeHello(Buffer.from(`${GOLDEN_HEX}ffff`, "hex"))).toEqual(golden);
 });
 
-test("every hello survives the wire", () => {
+test("every HELLO survives encoding and decoding", () => {
   const bytes = (n: number) => fc.uint8Array({ minLength: n, maxLength: n });
   fc.assert(
     fc.property(
@@ -73,11 +73,11 @@ test.each([
   ["version zero", patched(2, 0)],
   ["versions the wrong way round", patched(2, 3)],
   ["unknown purpose", patched(4, 5)],
-])("%s is refused", (_title, bytes) => {
+])("an invalid HELLO is rejected: %s", (_title, bytes) => {
   expect(() => decodeHello(bytes)).toThrow(WireError);
 });
 
-test("any bytes are a hello or a WireError", () => {
+test("arbitrary bytes either decode as a HELLO or throw a WireError", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
       try {
@@ -101,7 +101,7 @@ test.each([
   expect(common).toBe(expected);
 });
 
-test("UUID text and bytes are each other's inverse", () => {
+test("a UUID converts to bytes and back, and invalid text is rejected", () => {
   const text = "0b1c5e0e-7a1e-4b53-9a2e-2b8b7a3c1d11";
   expect(bytesToUuid(uuidToBytes(text))).toBe(text);
   expect(parseMemberId(text.toUpperCase())).toBe(text as never);

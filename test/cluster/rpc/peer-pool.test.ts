@@ -38,7 +38,7 @@ test("when both dial at once, one connection survives and no call is lost", asyn
   await until(() => a.count("rpc_connections") === 1 && b.count("rpc_connections") === 1);
 });
 
-test("notices arrive in order", async () => {
+test("one-way messages arrive in order", async () => {
   const [a, b] = await Member.pair();
   const seen: unknown[] = [];
   b.links.handle("note", (_from, payload) => void seen.push(payload));
@@ -53,7 +53,7 @@ test.each([
   ["a handler that rejects", "later", "busy", "no luck later"],
   ["a call that nobody serves", "note", "busy", "note is not served here"],
   ["a request of the wrong shape", "number", "answered", "expected integer"],
-])("%s becomes a refusal with its text", async (_title, type, reason, text) => {
+])("%s makes the call fail with its error message", async (_title, type, reason, text) => {
   using _ = allowUnreadable();
   const [a, b] = await Member.pair();
   b.links.handle("echo", () => {
@@ -65,7 +65,7 @@ test.each([
   expect(error).toMatchObject({ reason, message: text });
 });
 
-test("answers that nobody waits for come with the next frame, when many wait, or by themselves", async () => {
+test("delayed acknowledgements are sent with the next frame, when many are pending, or after a timeout", async () => {
   const [a, b] = await Member.pair();
   await Promise.all([a.up(b.id), b.up(a.id)]);
   const answered: number[] = [];
@@ -87,7 +87,7 @@ test("answers that nobody waits for come with the next frame, when many wait, or
   expect(answered.at(-1)).toBe(99);
 });
 
-test("an answer of nothing that is waited for takes those along that nobody waits for", async () => {
+test("an empty response also carries the pending delayed acknowledgements", async () => {
   const [a, b] = await Member.pair();
   await Promise.all([a.up(b.id), b.up(a.id)]);
   const answered: number[] = [];
@@ -102,7 +102,7 @@ test("an answer of nothing that is waited for takes those along that nobody wait
   await Promise.all(waits);
 });
 
-test("a peer of the version before gets an answer for each call that is done", async () => {
+test("a peer of the previous protocol version gets a separate response for each finished call", async () => {
   const [a, b] = await Member.pair();
   await a.up(b.id);
   b.links.handle("later", () => DELAYED_ACK);
@@ -117,7 +117,7 @@ test("a peer of the version before gets an answer for each call that is done", a
   expect(await raw(b.address, [strangerHello(b.clusterId), ...calls], both)).toEndWith(both);
 });
 
-test("a call ends at its deadline, and the late answer is not sent", async () => {
+test("a call times out at its deadline, and the late response is not sent", async () => {
   const [a, b] = await Member.pair();
   const gate = Promise.withResolvers<unknown>();
   b.links.handle("later", () => gate.promise);
@@ -130,7 +130,7 @@ test("a call ends at its deadline, and the late answer is not sent", async () =>
   await until(() => b.count("rpc_answers_unwanted") === 1);
 });
 
-test("a slot is free again when the caller's time is over, though no cancel came", async () => {
+test("a call's slot is freed at the caller's deadline, even without a cancel frame", async () => {
   const [a, b] = await Member.pair();
   await a.up(b.id);
   b.links.handle("later", () => new Promise(() => {}));
@@ -142,7 +142,7 @@ test("a slot is free again when the caller's time is over, though no cancel came
   await stranger;
 });
 
-test("calls and notices beyond what may wait for a connection are refused here and counted", async () => {
+test("calls beyond the queue limit of a pending connection are rejected locally and counted", async () => {
   const a = await Member.alone(1, "cluster");
   const gone = await Member.alone(2, "cluster");
   a.see([a, gone], false);
@@ -159,7 +159,7 @@ test.each([
   ["rpc", PROTOCOL_MAX + 1, PROTOCOL_MAX + 2],
   ["join", PROTOCOL_MAX + 1, 255],
 ] as const)(
-  "a peer that speaks no common version is told ours, counted and closed: %s",
+  "a peer without a common protocol version gets a reply, and is counted and disconnected: %s",
   async (purpose, min, max) => {
     const [a, b] = await Member.pair();
     await a.up(b.id);
@@ -180,7 +180,7 @@ test.each([
   },
 );
 
-test("more calls than may be in flight wait for their turn", async () => {
+test("calls beyond the in-flight limit are queued", async () => {
   const [a, b] = await Member.pair();
   let running = 0;
   let most = 0;
@@ -197,7 +197,7 @@ test("more calls than may be in flight wait for their turn", async () => {
   expect(most).toBe(IN_FLIGHT_MAX);
 });
 
-test("a process that is gone is reported as refused", async () => {
+test("the link to a stopped process is reported as refused", async () => {
   const [a, b] = await Member.pair();
   await a.up(b.id);
   await b.close();
@@ -207,7 +207,7 @@ test("a process that is gone is reported as refused", async () => {
   expect(error.reason).toBe("refused");
 });
 
-test("the larger ID, which does not keep the link, finds out as well", async () => {
+test("the member with the larger ID, which does not maintain the link, also detects a stopped peer", async () => {
   const [a, b] = await Member.pair();
   await a.up(b.id);
   await until(() => b.states.length === 1);
@@ -216,7 +216,7 @@ test("the larger ID, which does not keep the link, finds out as well", async () 
   expect(b.states).toEqual([`${a.id} up`, `${a.id} lost`, `${a.id} refused`]);
 });
 
-test("a restarted member is found again and calls in flight at its end fail as lost", async () => {
+test("a restarted member is reconnected, and calls that were in flight fail as lost", async () => {
   const [a, b] = await Member.pair();
   b.links.handle("later", () => new Promise(() => {}));
   await a.up(b.id);
@@ -230,7 +230,7 @@ test("a restarted member is found again and calls in flight at its end fail as l
   expect(await a.links.call(b.id, "echo", 2, HANG_MS)).toBe(2);
 });
 
-test("a large answer is held back by a slow reader and arrives whole", async () => {
+test("large responses arrive complete despite backpressure", async () => {
   const [a, b] = await Member.pair();
   await Promise.all([a.up(b.id), b.up(a.id)]);
   const text = "x".repeat(20 * 1024 * 1024);
@@ -239,7 +239,7 @@ test("a large answer is held back by a slow reader and arrives whole", async () 
   expect(answers.every((answer) => answer === text)).toBe(true);
 });
 
-test("a payload larger than a frame is refused here, and the link lives", async () => {
+test("a payload larger than a frame is rejected locally, and the link stays up", async () => {
   const [a, b] = await Member.pair();
   await Promise.all([a.up(b.id), b.up(a.id)]);
   b.links.handle("echo", (_from, payload) => payload);
@@ -263,7 +263,7 @@ test("a connection to a member that leaves the view is reported as lost", async 
   expect(a.states).toEqual([`${b.id} up`, `${b.id} lost`]);
 });
 
-test("a stranger reaches joining calls by address, and nothing else", async () => {
+test("a member of another cluster can make only join calls, by address", async () => {
   const a = await Member.alone(1, "cluster-a");
   const b = await Member.alone(2, "cluster-b");
   b.links.handle("join", (from, payload) => ({ from, payload }));
@@ -278,7 +278,7 @@ test("a stranger reaches joining calls by address, and nothing else", async () =
   expect(b.states).toEqual([]);
 });
 
-test("an address where nothing listens is refused, a name that is none does not resolve", async () => {
+test("a call by address fails with a specific error for a closed port, an unknown host and a malformed address", async () => {
   const a = await Member.alone(1, "cluster-a");
   const gone = await Member.alone(2, "cluster-b");
   const { address } = gone;
@@ -291,7 +291,7 @@ test("an address where nothing listens is refused, a name that is none does not 
   expect(bad.message).toContain("is not host:port");
 });
 
-test("a member of another cluster is turned away and counted", async () => {
+test("a member of another cluster is rejected and counted", async () => {
   const a = await Member.alone(1, "cluster-a");
   const b = await Member.alone(2, "cluster-b");
   a.see([a, b]);
@@ -308,7 +308,7 @@ test("a member that accepts no other members still serves join calls", async () 
   expect(await a.links.callAddress(b.address, "join", null, 5_000)).toBe("served");
 });
 
-test("a call that is queued while traffic is encrypted is not sent once it is not", async () => {
+test("a call that was queued under encryption is not sent after encryption is turned off", async () => {
   const [a, b] = await Member.pair({ keys: [new Uint8Array(32)], follow: false });
   b.links.handle("echo", (_from, payload) => payload);
   const queued = a.links.call(b.id, "echo", "secret", 5_000).catch(String);
@@ -317,7 +317,7 @@ test("a call that is queued while traffic is encrypted is not sent once it is no
   expect(await a.links.call(b.id, "echo", "plain", 5_000)).toBe("plain");
 });
 
-test("a removed member is informed", async () => {
+test("a removed member is notified of its removal when it connects", async () => {
   const [a, b] = await Member.pair({ removed: [memberId(1)] });
   await until(() => a.removedBy.length > 0);
   expect(a.removedBy[0]).toBe(b.id);
@@ -348,7 +348,7 @@ test.each([
   ["a first frame that is no hello", () => [encodeFrame(new Uint8Array(60))]],
   ["an oversized frame after hello", (id: string) => [strangerHello(id), oversized]],
   ["an unknown frame kind", (id: string) => [strangerHello(id), encodeFrame(new Uint8Array(11))]],
-])("%s ends that connection and no other", async (_title, bytes) => {
+])("%s closes only that connection", async (_title, bytes) => {
   const [a, b] = await Member.pair();
   await a.up(b.id);
   b.links.handle("echo", (_from, payload) => payload);
@@ -357,7 +357,7 @@ test.each([
   expect(a.states).toEqual([`${b.id} up`]);
 });
 
-test("unknown call types and answers to no call are refused and counted, not fatal", async () => {
+test("unknown call types and unsolicited responses are rejected and counted, and the connection stays open", async () => {
   const [, b] = await Member.pair();
   const frames = [
     encodeRpcFrame({ kind: "call", call: 1, type: 60000, deadlineMs: 100 }, "1"),
@@ -372,7 +372,7 @@ test("unknown call types and answers to no call are refused and counted, not fat
   expect(b.count("rpc_unknown_one_way")).toBe(1);
 });
 
-test("members that are connected learn what each other's clock says", async () => {
+test("connected members measure each other's clock offset", async () => {
   const [a, b] = await Member.pair();
   const read = new Map<string, ClockReading>();
   a.links.onClock((id, reading) => read.set(id, reading));

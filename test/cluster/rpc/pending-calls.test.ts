@@ -31,7 +31,7 @@ function silentPeer() {
   return { clock, calls, ended, start, room: () => room };
 }
 
-test("each call is given up at its time, also one that is made after another was", () => {
+test("each call times out at its own deadline, including one that starts after another has timed out", () => {
   const { clock, calls, ended, start, room } = silentPeer();
   start("long", 500);
   start("short", 100);

@@ -30,7 +30,7 @@ function echo(...members: readonly Member[]): void {
   }
 }
 
-test("members with one key call each other, and nothing on the wire is readable", async () => {
+test("members with the same key call each other over an encrypted connection", async () => {
   const [a, b] = await Member.pair({ keys: [k1] });
   echo(a, b);
   expect(await a.links.call(b.id, "echo", { x: 1 }, HANG_MS)).toEqual({ x: 1 });
@@ -42,7 +42,7 @@ test("members with one key call each other, and nothing on the wire is readable"
   }
 });
 
-test("frames of the largest size, and many at once, arrive whole under the seal", async () => {
+test("maximum-size frames and many concurrent frames arrive intact when encrypted", async () => {
   const [a, b] = await Member.pair({ keys: [k1] });
   echo(b);
   // Sealing such a frame may hold this thread up for longer than a peer may take to greet.
@@ -70,7 +70,7 @@ test("each step of a rotation keeps the connection: no call is lost and the link
   expect(use).toMatchObject({ seals: true, seenLastMinute: true });
 });
 
-test("a member that sealed with a deleted key is dropped for it, and gets in again with the right one", async () => {
+test("a member that encrypts with a deleted key is disconnected, and reconnects with the current key", async () => {
   const warnings: unknown[] = [];
   const onWarning = (message: string, fields: object): void =>
     void warnings.push([message, fields]);
@@ -92,22 +92,22 @@ test("a member that sealed with a deleted key is dropped for it, and gets in aga
 });
 
 test.each<[string, Uint8Array[], Uint8Array[], string]>([
-  ["a plain member at one with keys", [], [k1], "rpc_dropped_hello_plain_with_keys"],
-  ["a member with keys at a plain one", [k1], [], "rpc_dropped_hello_sealed_without_keys"],
+  ["a member without keys that dials one with keys", [], [k1], "rpc_dropped_hello_plain_with_keys"],
+  ["a member with keys that dials one without", [k1], [], "rpc_dropped_hello_sealed_without_keys"],
   ["a member with another key", [k1], [k2], "rpc_dropped_hello_unknown_key"],
   [
-    "a member whose own key is unknown, however many are common",
+    "a member whose primary key is unknown to its peer",
     [k2, k1],
     [k1],
     "rpc_dropped_hello_unknown_key",
   ],
-])("%s gets no link, and it is counted", async (_title, firstKeys, keys, counter) => {
+])("%s cannot connect, and the attempt is counted", async (_title, firstKeys, keys, counter) => {
   const [a, b] = await Member.pair({ firstKeys, keys });
   await until(() => b.count(counter) > 0);
   expect([...a.states, ...b.states]).toEqual([]);
 });
 
-test("warnings about one reason come once a minute, not once a connection", async () => {
+test("warnings with the same reason are logged once a minute, not for each connection", async () => {
   let warnings = 0;
   const onWarning = (): void => void warnings++;
   const [, b] = await Member.pair({ firstKeys: [], keys: [k1], onWarning });
@@ -115,8 +115,8 @@ test("warnings about one reason come once a minute, not once a connection", asyn
   expect(warnings).toBeLessThanOrEqual(2);
 });
 
-describe("switching over", () => {
-  test("a member with keys that takes plain talks to one without, and sealed once that has them", async () => {
+describe("enabling encryption", () => {
+  test("a member that accepts plaintext connects to one without keys, and encrypts once both have keys", async () => {
     const [a, b] = await Member.pair({ firstKeys: [k1], keys: [], acceptPlain: true });
     echo(a, b);
     expect(await a.links.call(b.id, "echo", 1, HANG_MS)).toBe(1);
@@ -141,17 +141,22 @@ describe("joining", () => {
       .catch((error: Error) => error.message);
   };
   test.each<[string, Uint8Array[], Uint8Array[], unknown]>([
-    ["with a common key", [k1], [k1], 5],
-    ["with a common key among others", [k1, k2], [k2, k1], 5],
-    ["with none at the target", [k1], [], "it has no [cluster] encryption-keys, this member has"],
+    ["succeeds with a common key", [k1], [k1], 5],
+    ["succeeds with a common key among others", [k1, k2], [k2, k1], 5],
     [
-      "with none at the adder",
+      "fails if the target has no keys",
+      [k1],
+      [],
+      "it has no [cluster] encryption-keys, this member has",
+    ],
+    [
+      "fails if the adding member has no keys",
       [],
       [k1],
       "it closed the connection while greeting: it may have [cluster] encryption-keys, this member has none",
     ],
     [
-      "with different keys",
+      "fails with different keys",
       [k1],
       [k2],
       "it closed the connection while greeting: it may hold no common key ([cluster] encryption-keys)",
@@ -161,7 +166,7 @@ describe("joining", () => {
   });
 
   test.each([[[]], [[k1]]])(
-    "a member that dials itself gets an answer, keys or not",
+    "a member that dials itself gets a response, with or without keys",
     async (keys) => {
       const a = await Member.alone(1, "one", { keys });
       echo(a);
@@ -172,7 +177,7 @@ describe("joining", () => {
   );
 });
 
-describe("a stranger at a member with keys", () => {
+describe("an unauthenticated client of a member with keys", () => {
   const stranger = (clusterId: string): Hello => ({
     versionMin: 1,
     versionMax: 1,
@@ -187,7 +192,7 @@ describe("a stranger at a member with keys", () => {
   const claim = (id: string): Uint8Array =>
     encodeFrame(encodeHello({ ...stranger(id), keys: { hint, plainToo: false } }));
 
-  test("that claims a key gets a HELLO and no further: what follows a wrong proof is not read", async () => {
+  test("that claims to have a key gets only a HELLO, and data after a wrong proof is ignored", async () => {
     const [a, b] = await Member.pair({ keys: [k1] });
     await a.up(b.id);
     let called = 0;
@@ -203,14 +208,14 @@ describe("a stranger at a member with keys", () => {
     expect(b.states).toEqual([`${a.id} up`]);
   });
 
-  test("cannot make it keep more than 4 KiB before the proof", async () => {
+  test("cannot make the member buffer more than 4 KiB before the proof", async () => {
     const [, b] = await Member.pair({ keys: [k1] });
     const before = b.count("rpc_bad_frames");
     await raw(b.address, [claim(b.clusterId), new Uint8Array([0, 0, 0x10, 1])]);
     expect(b.count("rpc_bad_frames")).toBe(before + 1);
   });
 
-  test("cannot use a recorded conversation again, even its proof", async () => {
+  test("cannot replay a recorded handshake, even with its proof", async () => {
     const [a, b] = await Member.pair({ keys: [k1] });
     await a.up(b.id);
     const ring = new KeyRing(systemCrypto);
@@ -247,7 +252,7 @@ async function helloOf(address: string, hello: Uint8Array): Promise<Uint8Array> 
   return body;
 }
 
-describe("the seal of frames", () => {
+describe("frame encryption", () => {
   const pair = (): readonly [FrameSeal, FrameSeal] => {
     const ring = new KeyRing(systemCrypto);
     ring.set([k1], false);
@@ -264,7 +269,7 @@ describe("the seal of frames", () => {
     ];
   };
 
-  test("frames open in their order only, once, in their direction, and not when changed", () => {
+  test("a frame decrypts only once, in order, in its own direction and unmodified", () => {
     const sealed = (from: FrameSeal, text: string): Uint8Array =>
       from.seal(encodeFrame(new TextEncoder().encode(text)))?.subarray(4) ?? new Uint8Array(0);
     const open = (to: FrameSeal, body: Uint8Array): string => {

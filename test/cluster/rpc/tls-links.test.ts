@@ -22,7 +22,7 @@ afterAll(() => {
   stranger.remove();
 });
 
-test("members with certificates of one authority call each other, in large and small", async () => {
+test("members with certificates from the same authority exchange small and large payloads", async () => {
   const [a, b] = await Member.pair({ tls: good });
   for (const member of [a, b]) member.links.handle("echo", (_from, payload) => payload);
   expect(await a.links.call(b.id, "echo", 1, HANG_MS)).toBe(1);
@@ -31,7 +31,7 @@ test("members with certificates of one authority call each other, in large and s
   expect(await a.links.call(b.id, "echo", text, HANG_MS)).toBe(text);
 });
 
-test("TLS and keys work together, and a joining call passes", async () => {
+test("TLS and encryption keys work together, also for a join call", async () => {
   const [a, b] = await Member.pair({ tls: good, keys: [new Uint8Array(32).fill(1)] });
   b.links.handle("echo", (_from, payload) => payload);
   b.links.handle("join", (_from, payload) => payload);
@@ -39,7 +39,7 @@ test("TLS and keys work together, and a joining call passes", async () => {
   expect(await a.links.callAddress(b.address, "join", 3, HANG_MS)).toBe(3);
 });
 
-test("a process that is gone is reported as refused under TLS too", async () => {
+test("the link to a stopped process is also reported as refused with TLS", async () => {
   const [a, b] = await Member.pair({ tls: good });
   await a.up(b.id);
   await b.close();
@@ -47,14 +47,14 @@ test("a process that is gone is reported as refused under TLS too", async () => 
   expect(a.states).toEqual([`${b.id} up`, `${b.id} lost`, `${b.id} refused`]);
 });
 
-describe("turned away", () => {
-  test("a dialler whose certificate another authority signed: counted, no link", async () => {
+describe("rejected TLS connections", () => {
+  test("a dialler with a certificate from another authority is counted, and gets no link", async () => {
     const [a, b] = await Member.pair({ tls: good, firstTls: foreign });
     await until(() => b.count("rpc_tls_refused") > 0);
     expect([...a.states, ...b.states]).toEqual([]);
   });
 
-  test("a dialler that shows no certificate: counted, and nothing it says is read", async () => {
+  test("a dialler without a certificate is counted, and its data is not read", async () => {
     const [a, b] = await Member.pair({ tls: good });
     await a.up(b.id);
     const before = b.count("rpc_tls_refused");
@@ -76,7 +76,7 @@ describe("turned away", () => {
     expect(b.count("rpc_bad_frames")).toBe(0);
   });
 
-  test("a dialler that does not talk TLS: counted, and others go on", async () => {
+  test("a dialler without TLS is counted, and other connections keep working", async () => {
     const [a, b] = await Member.pair({ tls: good });
     await a.up(b.id);
     await raw(b.address, [new Uint8Array([0, 0, 0, 60, ...new Uint8Array(60)])]);
@@ -89,7 +89,7 @@ describe("turned away", () => {
     ["a member whose certificate is for another name", elsewhere, good, "does not match"],
     ["a member whose certificate another authority signed", foreign, good, "TLS: "],
     ["a member that does not talk TLS", undefined, good, "TLS: "],
-  ])("%s: the adder says why", async (_title, theirs, own, text) => {
+  ])("joining %s fails with an error that gives the reason", async (_title, theirs, own, text) => {
     const a = await Member.alone(1, "one", { tls: own });
     const b = await Member.alone(2, "two", theirs === undefined ? {} : { tls: theirs });
     b.links.handle("join", () => 1);
@@ -100,7 +100,7 @@ describe("turned away", () => {
   });
 });
 
-describe("files", () => {
+describe("TLS files", () => {
   const config = (lines: string) =>
     loadConfig({ file: { path: "k.conf", text: `data_dir = "/d"\n[rpc]\n${lines}` } }).config;
   const file = (name: string, text: string): string => {
@@ -113,7 +113,7 @@ describe("files", () => {
     privateKey: authority.path("good.key"),
   };
 
-  test("all three are read", () => {
+  test("the CA, certificate and private key files are read", () => {
     const lines = `tls-ca = "${paths.ca}"\ntls-certificate = "${paths.certificate}"\ntls-private-key = "${paths.privateKey}"`;
     const { rpcTls } = clusterSettings(config(lines));
     expect(rpcTls).toEqual(paths);
@@ -121,7 +121,7 @@ describe("files", () => {
     expect(clusterSettings(config("")).rpcTls).toBeUndefined();
   });
 
-  test("one without the others is refused", () => {
+  test("setting only some of the three files is rejected", () => {
     expect(() => config('tls-ca = "/a"')).toThrow(
       "rpc: set tls-ca, tls-certificate, tls-private-key together; missing: tls-certificate, tls-private-key",
     );
@@ -141,9 +141,12 @@ describe("files", () => {
       { privateKey: authority.path("elsewhere.key") },
       "does not belong to the certificate",
     ],
-  ])("a wrong file of %s is one line that names section and key", (key, changed, text) => {
-    const read = (): unknown => readRpcTls({ ...paths, ...changed });
-    expect(read).toThrow(`section [rpc], key ${key}: `);
-    expect(read).toThrow(text);
-  });
+  ])(
+    "an invalid %s file gives an error that names the section and the key",
+    (key, changed, text) => {
+      const read = (): unknown => readRpcTls({ ...paths, ...changed });
+      expect(read).toThrow(`section [rpc], key ${key}: `);
+      expect(read).toThrow(text);
+    },
+  );
 });

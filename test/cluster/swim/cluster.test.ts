@@ -43,7 +43,7 @@ function two(of: readonly LiveMember[]): [LiveMember, LiveMember] {
   return [a, b];
 }
 
-describe("alone", () => {
+describe("a standalone member", () => {
   test("a new member is uninitialized, lists itself, and sends nothing", async () => {
     const [a] = await startMembers(1);
     const view = a?.cluster.view();
@@ -54,7 +54,7 @@ describe("alone", () => {
     expect(a?.cluster.counters()["datagrams-sent"]).toBeUndefined();
   });
 
-  test("a name that is none, or a port that is taken, only keeps others away", async () => {
+  test("an unresolvable name or a port in use does not prevent the start, but prevents adding members", async () => {
     const [a] = await startMembers(1, { gossipAdvertise: "kapacitor.invalid:0" });
     expect(a?.cluster.view().members).toHaveLength(1);
     await expect(a?.cluster.add("127.0.0.2:9091")).rejects.toThrow("kapacitor.invalid:");
@@ -67,7 +67,7 @@ describe("alone", () => {
     taken.stop();
   });
 
-  test("leaves its gossip port to others until a member is added, and has it from then on", async () => {
+  test("does not bind its gossip port until a member is added, and keeps it from then on", async () => {
     const isFree = (hostname: string, port: number): boolean => {
       try {
         Bun.listen({ hostname, port, socket: { data() {} } }).stop();
@@ -101,7 +101,7 @@ describe("alone", () => {
     expect(free()[0]).toBe(false);
   });
 
-  test("a member that waits for its name takes the others for dead, and rejoins when it opens its port", async () => {
+  test("a member whose name does not resolve yet sees the others as dead, and rejoins when it opens its port", async () => {
     const [a, b] = two(await startCluster(2));
     await b.kill();
     await b.start(() => "the host name b does not resolve");
@@ -115,7 +115,7 @@ describe("alone", () => {
     await until("all see all", () => allAlive(members));
   });
 
-  test("a member that others know does not open its port without its address", async () => {
+  test("a member of a cluster fails to start if its advertised address does not resolve", async () => {
     const options: { gossipAdvertise?: string } = {};
     const [, b] = two(await startCluster(2, options));
     await b.kill();
@@ -123,7 +123,7 @@ describe("alone", () => {
     await expect(b.start()).rejects.toThrow("does not resolve");
   });
 
-  test("removing the only member gives it a new cluster ID and its old member ID", async () => {
+  test("removing the only member gives it a new cluster ID, and keeps its member ID", async () => {
     const [a] = await startMembers(1);
     const before = a?.cluster.view().clusterId;
     await a?.cluster.remove(a.id);
@@ -134,7 +134,7 @@ describe("alone", () => {
 });
 
 describe("add", () => {
-  test("both are initialized under the adder's cluster ID and list each other in join order", async () => {
+  test("both members get the adding member's cluster ID, and list each other in join order", async () => {
     const [a, b] = two(await startCluster(2));
     for (const member of [a, b]) {
       const view = member.cluster.view();
@@ -156,7 +156,7 @@ describe("add", () => {
     expect(a.cluster.view().members).toHaveLength(2);
   });
 
-  test("a member of another cluster is refused by name", async () => {
+  test("a member of another cluster is rejected with an error that names it and its cluster", async () => {
     const [a, b, c] = await startMembers(3);
     await a?.cluster.add(b?.rpcAddress ?? "");
     await expect(c?.cluster.add(b?.rpcAddress ?? "")).rejects.toThrow(
@@ -164,7 +164,7 @@ describe("add", () => {
     );
   });
 
-  test("an unreachable address is an error with the address", async () => {
+  test("an unreachable address gives an error that names the address", async () => {
     const [a] = await startMembers(1);
     await expect(a?.cluster.add("127.0.0.99:9091")).rejects.toThrow(
       "could not reach member at 127.0.0.99:9091: connection refused",
@@ -177,7 +177,7 @@ describe("add", () => {
     await expect(a?.cluster.add(a.rpcAddress)).rejects.toThrow("was asked to add itself");
   });
 
-  test("two that add each other at once agree on the smaller cluster ID", async () => {
+  test("two members that add each other at once agree on the smaller cluster ID", async () => {
     const [a, b] = two(await startMembers(2));
     const smaller = [a.clusterId, b.clusterId].sort()[0] ?? "";
     await Promise.all([a.cluster.add(b.rpcAddress), b.cluster.add(a.rpcAddress)]);
@@ -185,15 +185,15 @@ describe("add", () => {
     expect(allAlive([a, b])).toBe(true);
   });
 
-  test("sealed members cluster when they hold a common key", async () => {
+  test("members with a common encryption key form a cluster", async () => {
     const key = new Uint8Array(32).fill(7);
     const [a] = two(await startCluster(2, { encryptionKeys: [key] }));
     expect(a.cluster.counters()["dropped-bad-seal"]).toBeUndefined();
   });
 });
 
-describe("life and death", () => {
-  test("a killed member is failed within 4 s with crash evidence, and alive after its restart", async () => {
+describe("failures and restarts", () => {
+  test("a killed member is shown as failed with crash evidence, and as alive after its restart", async () => {
     const [a, b] = two(await startCluster(3));
     const c = members[2] as LiveMember;
     await c.kill();
@@ -207,7 +207,7 @@ describe("life and death", () => {
     await until("all alive again", () => allAlive(members));
   });
 
-  test("a member that stops gracefully hands over, is left, and comes back by itself", async () => {
+  test("a member that stops gracefully hands over, is shown as left, and rejoins when it restarts", async () => {
     const [a, b] = two(await startCluster(2));
     await b.close();
     expect(b.handedOver).toEqual(["leaving"]);
@@ -216,7 +216,7 @@ describe("life and death", () => {
     await until("back again", () => allAlive(members));
   });
 
-  test("everybody restarts and finds each other without any seed", async () => {
+  test("all members restart and find each other without a seed address", async () => {
     await startCluster(3);
     // Addresses change with every start, so one member must stay until it knows the new ones of the others.
     const [a, b] = two(members);
@@ -250,8 +250,8 @@ describe("remove", () => {
   });
 
   test.each([
-    ["and hears the answer", []],
-    ["though gossip is faster than the answer", ["remove-member"]],
+    ["and receives the response", []],
+    ["even if the response is lost and only gossip reports the removal", ["remove-member"]],
   ])("a member can remove itself %s", async (_name, lost) => {
     const [a, b] = two(await startCluster(2));
     for (const type of lost) b.net.answersLost.add(type);
@@ -262,7 +262,7 @@ describe("remove", () => {
     expect(a.cluster.view().initialized).toBe(true);
   });
 
-  test("a dead member that was removed learns it when it starts", async () => {
+  test("a member that was removed while it was dead learns of the removal when it starts", async () => {
     const [a, b] = two(await startCluster(2));
     const cluster = a.clusterId;
     await b.kill();

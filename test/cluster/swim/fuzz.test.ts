@@ -19,41 +19,45 @@ const from = { host: "10.0.0.77", port: 9090 };
 
 test.each([
   ["plain", []],
-  ["sealed", [new Uint8Array(32).fill(3)]],
-] as const)("random and mutated datagrams, %s", (_name, keys) => {
-  const cluster = new GossipCluster(3, { keys, disks: false });
-  const captured: Uint8Array[] = [];
-  cluster.world.network.onDatagram = (_host, bytes) => {
-    if (captured.length < 500) captured.push(bytes);
-  };
-  cluster.form();
-  cluster.run(10_000);
-  const swim = cluster.at(1).swim;
-  if (swim === undefined) throw new Error("not running");
-  const random = new SeededRandom(9);
-  const before = { hash: swim.viewHash, sizes: swim.sizes, incarnation: swim.incarnation };
-  const counted = (): number =>
-    Object.entries(swim.counters)
-      .filter(([name]) => name.startsWith("dropped-"))
-      .reduce((sum, [, value]) => sum + value, 0);
-  const drops = counted();
-  for (let i = 0; i < ROUNDS; i++) {
-    const base = captured[random.below(captured.length)] ?? new Uint8Array(60);
-    const bytes = random.below(3) === 0 ? random.bytes(random.below(1_500)) : mutate(random, base);
-    swim.step({ kind: "datagram", from, bytes }, cluster.at(1).localMs);
-  }
-  // Untouched captured packets were old: replays. So everything was dropped, each with a reason.
-  expect(counted() - drops).toBe(ROUNDS);
-  expect({ hash: swim.viewHash, incarnation: swim.incarnation }).toEqual({
-    hash: before.hash,
-    incarnation: before.incarnation,
-  });
-  expect(swim.sizes.members).toBe(before.sizes.members);
-  expect(swim.sizes.windows).toBe(before.sizes.windows);
-  expect(swim.sizes.timers).toBeLessThanOrEqual(before.sizes.timers);
-});
+  ["encrypted", [new Uint8Array(32).fill(3)]],
+] as const)(
+  "random and mutated datagrams are dropped and counted, and change no state (%s)",
+  (_name, keys) => {
+    const cluster = new GossipCluster(3, { keys, disks: false });
+    const captured: Uint8Array[] = [];
+    cluster.world.network.onDatagram = (_host, bytes) => {
+      if (captured.length < 500) captured.push(bytes);
+    };
+    cluster.form();
+    cluster.run(10_000);
+    const swim = cluster.at(1).swim;
+    if (swim === undefined) throw new Error("not running");
+    const random = new SeededRandom(9);
+    const before = { hash: swim.viewHash, sizes: swim.sizes, incarnation: swim.incarnation };
+    const counted = (): number =>
+      Object.entries(swim.counters)
+        .filter(([name]) => name.startsWith("dropped-"))
+        .reduce((sum, [, value]) => sum + value, 0);
+    const drops = counted();
+    for (let i = 0; i < ROUNDS; i++) {
+      const base = captured[random.below(captured.length)] ?? new Uint8Array(60);
+      const bytes =
+        random.below(3) === 0 ? random.bytes(random.below(1_500)) : mutate(random, base);
+      swim.step({ kind: "datagram", from, bytes }, cluster.at(1).localMs);
+    }
+    // Untouched captured packets were old: replays. So everything was dropped, each with a reason.
+    expect(counted() - drops).toBe(ROUNDS);
+    expect({ hash: swim.viewHash, incarnation: swim.incarnation }).toEqual({
+      hash: before.hash,
+      incarnation: before.incarnation,
+    });
+    expect(swim.sizes.members).toBe(before.sizes.members);
+    expect(swim.sizes.windows).toBe(before.sizes.windows);
+    expect(swim.sizes.timers).toBeLessThanOrEqual(before.sizes.timers);
+  },
+);
 
-test("random and mutated connections end by themselves and leave nothing behind", () => {
+test("connections with random and mutated data are closed, and leave no state behind", () => {
   const cluster = new GossipCluster(2, { disks: false });
   cluster.form();
   cluster.run(5_000);

@@ -14,8 +14,8 @@ function bytesOf(profile: typeof profileA): Uint8Array {
   return writer.copy();
 }
 
-describe("descriptions", () => {
-  test("equal bytes of a learned member give the same object, different ones another", () => {
+describe("member profiles", () => {
+  test("identical bytes of a known member decode to the same object, and different bytes to a new one", () => {
     const ids = new IdTable();
     ids.intern(memberA);
     const first = readProfile(new ByteReader(bytesOf(profileA)), ids);
@@ -26,7 +26,7 @@ describe("descriptions", () => {
     expect(readProfile(new ByteReader(bytesOf(profileA)), ids)).toEqual(profileA);
   });
 
-  test("a description that is cut short is an error, whatever is known", () => {
+  test("a truncated profile is an error, even if the member is known", () => {
     const ids = new IdTable();
     ids.intern(memberA);
     const bytes = bytesOf(profileA);
@@ -36,7 +36,7 @@ describe("descriptions", () => {
     }
   });
 
-  test("nothing is kept of members that were not learned", () => {
+  test("profiles of unknown members are not cached", () => {
     const ids = new IdTable();
     const first = readProfile(new ByteReader(bytesOf(profileA)), ids);
     expect(readProfile(new ByteReader(bytesOf(profileA)), ids)).not.toBe(first);
@@ -45,7 +45,7 @@ describe("descriptions", () => {
 });
 
 describe("replay window", () => {
-  test("behaves as a list of everything seen within 1,024, sparse or dense", () => {
+  test("behaves like a set of the last 1,024 counters, whether they are sparse or dense", () => {
     for (const gap of [1, 3, 40, 300, 2_000]) {
       const random = new SeededRandom(gap);
       const window = new ReplayWindow(1n);

@@ -31,17 +31,20 @@ test("every kind has golden bytes", () => {
   expect(Object.keys(golden).sort()).toEqual(samples.map(([name]) => name).sort());
 });
 
-test.each(samples)("%s has its golden bytes and reads back equal", (name, record) => {
-  const bytes = encode(record);
-  expect(Buffer.from(bytes).toString("hex")).toBe(golden[name] ?? "");
-  for (const ids of [new IdTable(), knowing(memberA)]) {
-    const reader = new ByteReader(bytes);
-    expect(readRecord(reader, ids)).toEqual(record);
-    expect(reader.left).toBe(0);
-  }
-});
+test.each(samples)(
+  "%s encodes to its golden bytes, and decodes to the same record",
+  (name, record) => {
+    const bytes = encode(record);
+    expect(Buffer.from(bytes).toString("hex")).toBe(golden[name] ?? "");
+    for (const ids of [new IdTable(), knowing(memberA)]) {
+      const reader = new ByteReader(bytes);
+      expect(readRecord(reader, ids)).toEqual(record);
+      expect(reader.left).toBe(0);
+    }
+  },
+);
 
-test.each(samples)("%s cut anywhere is a WireError", (_name, record) => {
+test.each(samples)("%s throws a WireError if it is truncated at any position", (_name, record) => {
   const bytes = encode(record);
   for (let end = 0; end < bytes.length; end++) {
     expect(() => readRecord(new ByteReader(bytes, 0, end), new IdTable())).toThrow(WireError);
@@ -54,7 +57,7 @@ test("an unknown type is skipped", () => {
   expect(reader.left).toBe(1);
 });
 
-test("random bytes never give anything but a record or a WireError", () => {
+test("random bytes either decode as a record or throw a WireError", () => {
   const ids = knowing(memberA);
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), (bytes) => {
@@ -70,7 +73,7 @@ test("random bytes never give anything but a record or a WireError", () => {
   );
 });
 
-test("quiet sizes are those of the specification", () => {
+test("ping, ack, suspect and alive records have the specified sizes", () => {
   const sizes = Object.fromEntries(samples.map(([name, r]) => [name, encode(r).length]));
   // Header and seal add 60: a ping is 91 bytes, an ack 75.
   expect([sizes["ping"], sizes["ack"]]).toEqual([31, 15]);
@@ -78,7 +81,7 @@ test("quiet sizes are those of the specification", () => {
   expect(sizes["alive"]).toBeLessThanOrEqual(120);
 });
 
-test("link-local addresses are refused", () => {
+test("link-local addresses are rejected", () => {
   for (const host of ["169.254.1.1", "fe80::1"]) {
     const profile = { ...profileA, gossip: { host, port: 1 }, gossipText: "" };
     const bytes = encode({ kind: "alive", version: { epoch: 1, incarnation: 1 }, profile });
@@ -96,7 +99,7 @@ describe("addresses", () => {
     ["1:0:0:2:0:0:0:3", "1:0:0:2::3"],
     ["::ffff:10.1.2.3", "10.1.2.3"],
     ["64:ff9b::10.1.2.3", "64:ff9b::a01:203"],
-  ])("%s is %s", (text, canonical) => {
+  ])("the canonical form of %s is %s", (text, canonical) => {
     const bytes = parseIp(text);
     expect(bytes && formatIp(bytes)).toBe(canonical);
   });
@@ -111,7 +114,7 @@ describe("addresses", () => {
     "g::1",
     "host",
     "1:2:3:4:5:6:7:8:9",
-  ])("%j is no literal address", (text) => expect(parseIp(text)).toBeUndefined());
+  ])("%j is not an IP address", (text) => expect(parseIp(text)).toBeUndefined());
 
   test("formatting and parsing agree for any 16 bytes", () => {
     fc.assert(
@@ -127,10 +130,13 @@ describe("addresses", () => {
     ["host:1", "host", 1],
     ["[::1]:65535", "::1", 65535],
     [":9090", "", 9090],
-  ])("%s splits", (text, host, port) => expect(splitHostPort(text)).toEqual({ host, port }));
+  ])("%s is split into host and port", (text, host, port) =>
+    expect(splitHostPort(text)).toEqual({ host, port }),
+  );
 
-  test.each(["host", "host:", "host:65536", "::1:90", "a b:1", "[::1]"])("%j does not", (text) =>
-    expect(splitHostPort(text)).toBeUndefined(),
+  test.each(["host", "host:", "host:65536", "::1:90", "a b:1", "[::1]"])(
+    "%j cannot be split into host and port",
+    (text) => expect(splitHostPort(text)).toBeUndefined(),
   );
 });
 

@@ -47,15 +47,15 @@ test("CRC-32C has the standard's check value", () => {
 
 test.each([
   ["plain", []],
-  ["sealed", [key1]],
-])("a %s packet opens to its sender, boot, counter and records", (_name, keys) => {
+  ["encrypted", [key1]],
+])("%s packets decode to their sender, boot number, counter and records", (_name, keys) => {
   const bytes = packet(codec(memberA, keys), 0x1_0000_0002);
   const result = opened(codec(memberB, keys).open(bytes, 9000));
   expect([result.sender, result.boot, result.counter]).toEqual([memberA, 5n, 0x1_0000_0002]);
   expect([...result.records.raw(result.records.left)]).toEqual([1, 2, 3]);
 });
 
-describe("drops", () => {
+describe("dropped packets", () => {
   const plain = packet(codec(memberA));
   const sealed = packet(codec(memberA, [key1]));
   const changed = (bytes: Uint8Array, at: number, value: number): Uint8Array => {
@@ -79,11 +79,11 @@ describe("drops", () => {
     ["bad-seal", changed(sealed, 50, 9), [key1]],
     ["bad-seal", changed(sealed, 43, 9), [key1]],
     ["bad-seal", sealed.slice(0, 60), [key1]],
-  ] as const)("%s", (reason, bytes, keys) => {
+  ] as const)("an invalid packet is dropped with the reason %s", (reason, bytes, keys) => {
     expect(codec(memberB, [...keys]).open(bytes, 9000)).toBe(reason);
   });
 
-  test("no single damaged bit passes, plain or sealed", () => {
+  test("a packet with any single flipped bit is dropped, whether it is encrypted or not", () => {
     for (const [bytes, keys] of [
       [plain, []],
       [sealed, [key1]],
@@ -99,7 +99,7 @@ describe("drops", () => {
 });
 
 describe("keys", () => {
-  test("each step of a rotation lets every old and new member talk", () => {
+  test("members at adjacent steps of a key rotation can read each other's packets", () => {
     const steps = [[key1], [key1, key2], [key2, key1], [key2]];
     for (let i = 0; i + 1 < steps.length; i++) {
       const [a, b] = [codec(memberA, steps[i]), codec(memberB, steps[i + 1])];
@@ -108,17 +108,17 @@ describe("keys", () => {
     }
   });
 
-  test("accept-plain takes plain packets while switching over", () => {
+  test("accept-plain accepts unencrypted packets while encryption is being enabled", () => {
     opened(codec(memberB, [key1], true).open(packet(codec(memberA)), 9000));
   });
 
-  test("another boot of the same member has another key", () => {
+  test("packets from different boots of the same member can be decrypted", () => {
     const receiver = codec(memberB, [key1]);
     opened(receiver.open(packet(codec(memberA, [key1], false, 5n)), 9000));
     opened(receiver.open(packet(codec(memberA, [key1], false, 6n)), 9000));
   });
 
-  test("a frame of one connection does not open on another", () => {
+  test("a frame of one connection cannot be decrypted on another", () => {
     const channel = (info: number): Channel =>
       new Channel(systemCrypto, new TextEncoder().encode(CLUSTER), new Uint8Array([info]));
     const bytes = packet(codec(memberA, [key1]), 1, channel(1));
@@ -128,7 +128,7 @@ describe("keys", () => {
     expect(receiver.open(bytes, 9000)).toBe("bad-seal");
   });
 
-  test("the nonce is the counter, so header and body differ for every packet", () => {
+  test("the counter is the nonce, so the same content encrypts differently in each packet", () => {
     const sender = codec(memberA, [key1]);
     const bodies = [1, 2, 3].map((n) => packet(sender, n).slice(HEADER_BYTES).join());
     expect(new Set(bodies).size).toBe(3);
@@ -136,7 +136,7 @@ describe("keys", () => {
 });
 
 describe("replay window", () => {
-  test("agrees with a plain set over any counters", () => {
+  test("behaves like a plain set for any sequence of counters", () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 5_000 }), { maxLength: 400 }), (counters) => {
         const window = new ReplayWindow(1n);
@@ -152,7 +152,7 @@ describe("replay window", () => {
     );
   });
 
-  test("both sides of its edge, zero, and a new boot", () => {
+  test("rejects zero and counters just outside the window, and resets for a new boot", () => {
     const window = new ReplayWindow(1n);
     expect(window.accept(0)).toBe(false);
     expect(window.accept(2_000)).toBe(true);

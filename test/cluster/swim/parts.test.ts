@@ -34,7 +34,7 @@ const ALIVE_STATE = {
 } as const;
 
 describe("timers", () => {
-  test("fire in order of time, then of creation; cancelled ones never", () => {
+  test("fire in order of time, then of creation, unless they are cancelled", () => {
     fc.assert(
       fc.property(
         fc.array(fc.record({ at: fc.integer({ min: 0, max: 50 }), cancel: fc.boolean() })),
@@ -58,7 +58,7 @@ describe("timers", () => {
     );
   });
 
-  test("a shift moves all of them", () => {
+  test("a shift postpones the pending timers", () => {
     const timers = new TimerHeap();
     timers.set(10, () => {});
     timers.shift(5);
@@ -86,11 +86,11 @@ describe("broadcast queue", () => {
     [60, 12],
     [300, 13],
     [1000, 14],
-  ])("%p members: a fact is sent %p times", (members, limit) => {
+  ])("with %p members, an update is broadcast %p times", (members, limit) => {
     expect(sendLimit(members)).toBe(limit);
   });
 
-  test("takes the fewest-sent first, the newest among equals", () => {
+  test("sends the least-sent update first, and the newest one on a tie", () => {
     const queue = new BroadcastQueue();
     queue.put("a", record(1), "fact");
     queue.put("b", record(2), "fact");
@@ -100,7 +100,7 @@ describe("broadcast queue", () => {
     expect(fill(queue, 60)[0]).toBe(3);
   });
 
-  test("a newer fact replaces the older one of its subject and starts over", () => {
+  test("a newer update replaces the older one about the same subject", () => {
     const queue = new BroadcastQueue();
     queue.put("a", record(1), "fact");
     fill(queue, 30);
@@ -109,7 +109,7 @@ describe("broadcast queue", () => {
     expect(fill(queue, 90)).toEqual([9]);
   });
 
-  test("facts that change often without being sent do not pile up, and keep their order", () => {
+  test("updates that change often before they are sent do not accumulate, and keep their order", () => {
     const queue = new BroadcastQueue();
     for (let i = 0; i < 10_000; i++) {
       queue.put(`s${i % 5}`, record(i % 5), "fact");
@@ -118,7 +118,7 @@ describe("broadcast queue", () => {
     expect(fill(queue, 150)).toEqual([4, 3, 2, 1, 0]);
   });
 
-  test("every fact is sent exactly the limit, whatever the room", () => {
+  test("every update is sent exactly as often as the limit, whatever the space in each datagram", () => {
     const queue = new BroadcastQueue();
     const sends = new Map<number, number>();
     for (let i = 0; i < 50; i++) queue.put(`s${i}`, record(i), "fact");
@@ -128,7 +128,7 @@ describe("broadcast queue", () => {
     expect([...sends.values()]).toEqual(new Array(50).fill(6));
   });
 
-  test("records too large for a datagram come out only by the other door", () => {
+  test("records that are too large for a datagram are returned only by takeLarge", () => {
     const queue = new BroadcastQueue();
     queue.put("big", record(1, 2_000), "fact");
     expect(fill(queue, 1_300)).toEqual([]);
@@ -146,21 +146,21 @@ describe("suspicion", () => {
     [10, 2_000, 12_000, 2],
     [100, 4_000, 24_000, 2],
     [1000, 6_000, 36_000, 2],
-  ])("%p members: first wait %p … ms", (members, minMs, maxMs, wanted) => {
+  ])("with %p members, the minimum suspicion timeout is %p ms", (members, minMs, maxMs, wanted) => {
     const times = suspicionTimes(LAN, members);
     expect([times.minMs, times.wanted]).toEqual([minMs, wanted]);
     expect(suspicionTimeoutMs(times, 0)).toBe(wanted === 0 ? minMs : maxMs);
     expect(suspicionTimeoutMs(times, wanted)).toBeCloseTo(minMs, 6);
   });
 
-  test("each confirmation shortens it and none below the minimum", () => {
+  test("each confirmation shortens the timeout, but not below the minimum", () => {
     const times = suspicionTimes(LAN, 10);
     const waits = [0, 1, 2, 3, 9].map((c) => suspicionTimeoutMs(times, c));
     expect(waits).toEqual([...waits].sort((a, b) => b - a));
     expect(waits.at(-1)).toBe(times.minMs);
   });
 
-  test("a refused process gets two intervals, a second at least", () => {
+  test("the timeout after a refused connection is two probe intervals, and at least one second", () => {
     expect(refusedTimeoutMs(LAN)).toBe(1_000);
     expect(refusedTimeoutMs({ ...LAN, probeIntervalMs: 2_000 })).toBe(4_000);
   });
@@ -196,7 +196,7 @@ describe("table", () => {
     expect(two.live).toHaveLength(19);
   });
 
-  test("picks different live others, all of them when asked for more", () => {
+  test("picks distinct live peers, and all of them if more are requested than exist", () => {
     const table = new MemberTable(new IdTable(), memberA);
     table.add(memberA, ALIVE_STATE, 0);
     const random = new SeededRandom(2);
@@ -207,7 +207,7 @@ describe("table", () => {
     expect(new Set(table.pick(random, 3)).size).toBe(3);
   });
 
-  test("exactly three of many are first for a target, the same three for everybody", () => {
+  test("exactly three members rank themselves among the first three for a given target", () => {
     const random = new SeededRandom(3);
     const ids = Array.from({ length: 12 }, () => randomUuid(random.bytes(16)));
     const dead = randomUuid(random.bytes(16));
@@ -221,7 +221,7 @@ describe("table", () => {
     expect(first).toBe(3);
   });
 
-  test("everybody is among the first for some turn", () => {
+  test("every member ranks among the first three for a target in some round", () => {
     const random = new SeededRandom(4);
     const ids = Array.from({ length: 12 }, () => randomUuid(random.bytes(16)));
     const self = randomUuid(random.bytes(16));
@@ -263,18 +263,18 @@ describe("join rules", () => {
   };
   const gone: SyncEntry = { rank: 4, epoch: 3, id: memberB, remover: memberA };
 
-  test("an uninitialized member adopts, in epoch 1 and next in join order", () => {
+  test("an uninitialized member adopts the cluster, with epoch 1 and the next join number", () => {
     expect(decide()).toMatchObject({ kind: "adopt", adoption: { epoch: 1, joined: 2 } });
   });
 
   test.each([
-    ["table remembers its removal", [own, gone], {}, 4],
+    ["the member table records its removal", [own, gone], {}, 4],
     ["it remembers a removal that the adder has not heard of", [own], { epoch: 5 }, 6],
-  ] as const)("%s: a later epoch", (_name, table, change, epoch) => {
+  ] as const)("a member joins with a later epoch if %s", (_name, table, change, epoch) => {
     expect(decide(change, table)).toMatchObject({ kind: "adopt", adoption: { epoch } });
   });
 
-  test("already a member: success without change; unaware of its removal: a new epoch", () => {
+  test("an existing member rejoins unchanged, or with a new epoch if it had missed its removal", () => {
     const inside = {
       initialized: true,
       clusterId: "aaaaaaaa-0000-4000-8000-000000000000",
@@ -285,29 +285,37 @@ describe("join rules", () => {
   });
 
   test.each([
-    ["another cluster", { initialized: true }, `member ${memberB} already belongs to cluster bbbb`],
-    ["itself", { id: memberA, adding: true }, `member ${memberA} was asked to add itself`],
+    [
+      "a member of another cluster",
+      { initialized: true },
+      `member ${memberB} already belongs to cluster bbbb`,
+    ],
+    [
+      "the adding member itself",
+      { id: memberA, adding: true },
+      `member ${memberA} was asked to add itself`,
+    ],
     ["a copy of the adder", { id: memberA }, `two processes are member ${memberA}`],
     ["a loopback address", { gossip: { host: "127.0.0.1", port: 1 } }, "loopback"],
     ["a wildcard address", { gossip: { host: "0.0.0.0", port: 1 } }, "wildcard"],
-  ] as const)("%s is refused", (_name, change, text) => {
+  ] as const)("a join is rejected for %s", (_name, change, text) => {
     const decision = decide(change);
     expect(decision.kind === "refuse" ? decision.error : decision.kind).toContain(text);
   });
 
-  test("two that add each other: the larger cluster ID yields", () => {
+  test("if two members add each other, the one with the larger cluster ID adopts the other's cluster", () => {
     const small = "99999999-0000-4000-8000-000000000000";
     expect(decide({ adding: true, clusterId: small })).toEqual({ kind: "yields" });
     expect(decide({ adding: true })).toMatchObject({ kind: "adopt" });
   });
 
   test.each([null, 3, {}, { clusterId: "x", adder: memberA, protocol: [1, 1], members: [{}] }])(
-    "%j is no offer",
+    "%j is rejected as a join offer",
     (payload) => expect(() => parseOffer(payload)).toThrow(),
   );
 });
 
-describe("disk image", () => {
+describe("the membership snapshot", () => {
   const image: Snapshot = {
     clusterId: "aaaaaaaa-0000-4000-8000-000000000000",
     initialized: true,
@@ -327,11 +335,11 @@ describe("disk image", () => {
     ],
   };
 
-  test("reads back equal", () => {
+  test("survives encoding and decoding", () => {
     expect(decodeSnapshot(encodeSnapshot(image))).toEqual(image);
   });
 
-  test("any damage is an error, never half a table", () => {
+  test("throws an error if it is damaged, instead of returning a partial table", () => {
     const text = new TextDecoder().decode(encodeSnapshot(image));
     for (const broken of [
       text.slice(0, -20),
@@ -347,7 +355,7 @@ describe("disk image", () => {
     }
   });
 
-  test("a start's boot number is above the last even when the wall clock stepped back", () => {
+  test("the boot number increases with each start, even if the wall clock stepped back", () => {
     const random = new SeededRandom(4);
     const first = nextStart(undefined, 1_700_000_000_000, random);
     expect(first.incarnation).toBe(1);

@@ -24,7 +24,7 @@ test.each([
   ["join", "rpc"],
   ["sync", "gossip"],
   ["ping", "gossip"],
-])("a HELLO for %s reaches %s whole, wherever it is split", (purpose, target) => {
+])("a HELLO for %s reaches the %s handler intact, wherever it is split", (purpose, target) => {
   const bytes = [0, 0, 0, 56, 0xc8, 1, 1, 2, HELLO_PURPOSES.indexOf(purpose), 7, 8];
   for (let at = 1; at < bytes.length; at++) {
     const { clock, connect, got } = open();

@@ -23,7 +23,7 @@ async function member(host: string) {
   return { host, heard, socket };
 }
 
-test.skipIf(!hasV6)("datagrams and their answers go from one family to the other", async () => {
+test.skipIf(!hasV6)("datagrams and their replies pass between IPv4 and IPv6", async () => {
   const members = [await member("127.0.0.1"), await member("::1")] as const;
   for (const [one, other] of [members, members.toReversed()]) {
     if (one === undefined || other === undefined) continue;
@@ -39,7 +39,7 @@ test.skipIf(!hasV6)("datagrams and their answers go from one family to the other
   for (const { socket } of members) socket.close();
 });
 
-test("of a name's addresses, the one that is listened on is advertised", () => {
+test("if a name has several addresses, the one that matches the bind address is advertised", () => {
   const both = ["127.0.0.1", "::1"].map((host) => ({ host, port: 9090 }));
   const told = (bound: string, from = both) => nearestAddress(from, bound)?.host;
   expect(["", "0.0.0.0", "127.0.0.1"].map((bound) => told(bound))).toEqual(
