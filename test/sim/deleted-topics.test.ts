@@ -38,7 +38,7 @@ function expectResolved(site, histories = all("+-")) {
 
 describe.each(repeats([1, 3]))("on %i members", (members) => {
   test.each(repeats(["no restart", "stop", "kill"]))(
-    "the task's recovery reaches everyone: %s",
+    "after a topic is deleted, the task's recovery still reaches every receiver: %s",
     (how) => {
       const site = firing(members);
       remove(site);
@@ -52,7 +52,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     },
   );
 
-  test("the alerts of a task that is deleted too resolve after the grace period", () => {
+  test("if the task is deleted as well as its topic, its alerts resolve after the grace period", () => {
     const site = firing(members);
     remove(site);
     remove(site, INLINE);
@@ -83,7 +83,7 @@ describe("a task that starts again without its state", () => {
   }
   const named = ADDRESSES.filter((to) => to !== "inline");
 
-  test("notifies everyone again if the data is bad", () => {
+  test("notifies every receiver again if the condition still holds", () => {
     const site = redefined(1);
     expect(site.histories()).toEqual(all("++", named));
     site.recover();
@@ -91,12 +91,12 @@ describe("a task that starts again without its state", () => {
     expectResolved(site, all("++-", named));
   });
 
-  test("does not leave the alert open if the data is good", () => {
+  test("resolves the alert if the condition no longer holds", () => {
     expectResolved(redefined(0), all("+-", named));
   });
 });
 
-test("the addresses that later edits remove get the recovery too", () => {
+test("receivers that are removed after the topic's deletion still get the recovery", () => {
   const site = firing(1);
   remove(site);
   site.call(({ tasks }) => tasks.handlers.delete("web", "escalated", true));
@@ -110,7 +110,7 @@ test("the addresses that later edits remove get the recovery too", () => {
   expect(site.histories()).toMatchObject(all("+-"));
 });
 
-test("a renamed task continues its deleted alerts", () => {
+test("a renamed task still resolves the alerts of its deleted topic", () => {
   const site = firing(1);
   remove(site);
   site.task({ id: "renamed" });
@@ -122,7 +122,7 @@ test("a renamed task continues its deleted alerts", () => {
   expectResolved(site);
 });
 
-test("a deleted alert is neither repeated nor escalated, and can be ended by hand", () => {
+test("a deleted alert is neither repeated nor escalated, and can be resolved manually", () => {
   const site = new Site(1);
   site.handler("escalated", { repeat: "1m" });
   site.handler("plain", { after: "1m" });
@@ -140,7 +140,7 @@ test("a deleted alert is neither repeated nor escalated, and can be ended by han
   expectResolved(site, all("+-", notified));
 });
 
-test("a recovery that still waits for its group is sent", () => {
+test("a recovery that is waiting for its group is sent although the topic is deleted", () => {
   const site = new Site(1);
   site.handler("grouped", { group: { by: ["host"], wait: "1s", interval: "2m" } });
   site.routes(ROUTES.replace("group_interval: 5s", "group_interval: 2m"));
@@ -152,7 +152,7 @@ test("a recovery that still waits for its group is sent", () => {
   expect(site.histories()).toMatchObject({ grouped: "+-", route: "+-", anna: "+-", ben: "+-" });
 });
 
-test("a posted alert that is reported only once waits for its sender's recovery", () => {
+test("a posted alert of a deleted topic stays open at its receivers until its sender posts the recovery", () => {
   const site = new Site(1);
   const post = (status) =>
     site.call(({ tasks }) =>

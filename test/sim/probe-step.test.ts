@@ -26,7 +26,7 @@ test("probes begin at multiples of the step", () => {
   expect(new Set(found)).toEqual(new Set([0]));
 });
 
-test("an interval that is no multiple of the step is kept", () => {
+test("a probe interval that is not a multiple of the step is not rounded", () => {
   const found = phases({ probeStepMs: 250, probeIntervalMs: 600 });
   expect(found.length).toBeGreaterThanOrEqual(16);
   expect(found.length).toBeLessThanOrEqual(17);

@@ -109,7 +109,7 @@ describe("networks", () => {
     cluster.until(() => cluster.allSeeAll() && cluster.rank(5, 0) === ALIVE, 41_000);
   });
 
-  test("a process at a reused address answers nothing for its predecessor", () => {
+  test("a new process at a reused address does not respond on behalf of its predecessor", () => {
     const cluster = new GossipCluster(2);
     cluster.form();
     const old = cluster.at(1);
@@ -150,7 +150,7 @@ describe("identity", () => {
     }
   });
 
-  test("a member with an old copy of its disk is taken back", () => {
+  test("a member that restarts from an old copy of its disk rejoins", () => {
     const cluster = new GossipCluster(3);
     cluster.form();
     cluster.run(2_000);
@@ -266,7 +266,7 @@ describe("a profile change", () => {
   });
 });
 
-test("a quiet cluster sends no more than the specified bytes and packets at 3, 10 and 30", () => {
+test("an idle cluster of 3, 10 or 30 members sends no more than the specified bytes and packets", () => {
   for (const n of [3, 10, 30]) {
     const cluster = new GossipCluster(n, { keys: [new Uint8Array(32)], disks: false });
     cluster.form();

@@ -158,7 +158,7 @@ test("the recovery of a silenced incident is shown, even if a restart precedes t
   expect(site.seen().map((one) => [titleOf(one), labelsOf(one)])).toEqual([resolved, resolved]);
 });
 
-test("an outage that recovers in parts ends with the number of all its hosts", async () => {
+test("the final message of an outage that recovers in stages counts all of its hosts", async () => {
   using site = new ChatSite(1, 1, routes(`${CHANNELS}, ${ROTA}`));
   site.raise("disk", CRITICAL, ...hosts(9));
   for (const part of [hosts(5), hosts(9).slice(5)]) {
@@ -171,7 +171,7 @@ test("an outage that recovers in parts ends with the number of all its hosts", a
   expect(titleOf(site.seen(SLACK)[0])).toBe("Resolved: disk on 9 hosts");
 });
 
-test("an escalation names who did not respond, who then learns of the acknowledgements at once", async () => {
+test("an escalated page names the person who did not respond, who is then notified of the acknowledgements at once", async () => {
   using site = new ChatSite(1, 1, routes(ROTA, "5m"));
   site.raise("disk", CRITICAL, ...hosts(8));
   await site.pass(70_000);
@@ -201,7 +201,7 @@ async function escalateFirstOfThree(site: ChatSite): Promise<void> {
 }
 
 test.each(repeats([1, 3]))(
-  "the first escalated page acknowledges all alerts that it counts (%d members)",
+  "the button of the first escalated page acknowledges all alerts that the page counts (%d members)",
   async (members) => {
     using site = new ChatSite(1, members, routes(ROTA));
     await escalateFirstOfThree(site);
@@ -211,7 +211,7 @@ test.each(repeats([1, 3]))(
   },
 );
 
-test("a page loses its buttons when alerts that it has only counted resolve", async () => {
+test("a page loses its buttons when its alerts resolve, including those that it only counted", async () => {
   using site = new ChatSite(1, 1, routes(ROTA));
   await escalateFirstOfThree(site);
   site.raise("disk", OK, ...hosts(3));
@@ -246,7 +246,7 @@ test("a bundle of unrelated alerts keeps its buttons until the last one has reco
   }
 });
 
-test("only the newest reminder has buttons, and the channel sees its title", async () => {
+test("only the newest reminder has buttons, and each reminder shows its title in the channel", async () => {
   using site = new ChatSite(1, 1, routes(CHANNELS, "10s", "30s"));
   site.raise("disk", CRITICAL, "db0");
   await site.pass(90_000);
@@ -276,7 +276,7 @@ test("a reply that Slack posts outside its deleted thread becomes the incident's
   ]);
 });
 
-test("an edit waits for the alerts that are queued for its chat", async () => {
+test("a message edit waits for the alerts that are queued for the same chat", async () => {
   using site = new ChatSite(1, 1, routes(CHANNELS));
   site.raise("disk", CRITICAL, "db0");
   await site.pass(5_000);
@@ -374,7 +374,7 @@ test.each([
   expect(acknowledgedHosts(site)).toEqual(hosts(3));
 });
 
-test("a button acknowledges the alerts that an edit has put in place of the resolved ones", async () => {
+test("after a message is edited to show new alerts instead of resolved ones, its button acknowledges the new ones", async () => {
   using site = new ChatSite(1, 1, routes(CHANNELS, "5m"));
   site.raise("disk", CRITICAL, "db0");
   await site.pass(70_000);

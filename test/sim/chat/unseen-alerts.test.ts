@@ -33,7 +33,7 @@ const startNextMinute = (site: ChatSite): Promise<void> =>
   site.pass(site.call(async ({ clock }) => 61_000 - (clock.now().ms % 60_000)));
 
 test.each(repeats([0, 1, 2]))(
-  "a click at member %d covers the 80 alerts of its message, and not one that arrived late",
+  "a click handled by member %d acknowledges the 80 alerts of its message, but not one that arrived late",
   async (member) => {
     using site = new ChatSite(1, 3, ROUTES);
     await startNextMinute(site);
@@ -51,7 +51,7 @@ test.each(repeats([0, 1, 2]))(
   60_000,
 );
 
-test("the button of an older message does not cover an alert of a newer one", async () => {
+test("the button of an older message does not acknowledge an alert of a newer message", async () => {
   using site = new ChatSite(1, 1, ROUTES);
   await startNextMinute(site);
   site.raise("disk", CRITICAL, "db0", "db1");
@@ -64,7 +64,7 @@ test("the button of an older message does not cover an alert of a newer one", as
   expect(acknowledged(site, hosts(3))).toEqual(["db0", "db1"]);
 });
 
-test("a button of release 1.8.0 covers what its handler has sent, even after a restart", async () => {
+test("a button from release 1.8.0 acknowledges the alerts that its handler has sent, even after a restart", async () => {
   using site = new ChatSite(1, 1, ROUTES);
   await startNextMinute(site);
   site.raise("disk", CRITICAL, "db0", "db1");
@@ -105,7 +105,7 @@ test.each([
 });
 
 test.each([false, true])(
-  "a link covers a silenced alert that was sent before its silence (restart: %p)",
+  "a link acknowledges a silenced alert that was sent before its silence (restart: %p)",
   async (restarts) => {
     using site = new ChatSite(1, 1, ROUTES);
     site.raise("disk", CRITICAL, ...hosts(3));

@@ -83,13 +83,13 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
 });
 
 describe.each(repeats([1, 3]))("on %i members", (members) => {
-  test("a higher level at the end of a backlog does not displace its incident", () => {
+  test("a brief higher level at the end of a backlog does not hide the backlog's longer incident", () => {
     const { backlog, delayed } = open(members);
     backlog("01111110020");
     expect(delayed()).toEqual({ route: "+-", anna: "+-", grouped: "+-", escalated: "+-" });
   });
 
-  test("a backlog with many incidents and a last blip is sent once", () => {
+  test("a backlog with many incidents and a final spike is sent once", () => {
     const { backlog, delayed } = open(members);
     backlog(`${MINUTE.repeat(5)}020`);
     expect(delayed()).toEqual(ONCE);
@@ -103,7 +103,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(delayed()).toMatchObject({ ben: "+-", route: expect.stringMatching(/^\++- \+-$/) });
   });
 
-  test("an alert without a label for its level counts the time of all levels", () => {
+  test("an alert without a severity label counts its time at all levels towards a delay", () => {
     const script = `${SCRIPT.replace("'web'", "'prometheus'")}.stateChangesOnly()`;
     const { backlog, delayed } = open(members, script);
     backlog("0210");
@@ -119,7 +119,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(delayed()).toEqual(ONCE);
   });
 
-  test("a series that is missing from a backlog pages nobody who has a delay", () => {
+  test("a series that is missing from a backlog is not sent to receivers with a delay", () => {
     const script = `${SCRIPT.replace("'host'", "'host', 'disk'")}.id('{{ index .Tags "disk" }}')`;
     const { site, writeLines, delayed } = open(
       members,
@@ -146,7 +146,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(delayed()).toEqual(ONCE);
   });
 
-  test("a backfill of old points pages nobody who has a delay", () => {
+  test("a backfill of old points is not sent to receivers with a delay", () => {
     const { nowMs, write, delayed } = open(members);
     write(MINUTE.repeat(20), nowMs() - OVERDUE_AGE_MAX_MS);
     const { anna: _, ...others } = delayed();
@@ -218,22 +218,25 @@ inhibit_rules: [{source_matchers: [alertname = root], target_matchers: [alertnam
     ["at its start", "02111110", { route: "+-" }],
     ["at its end", "01111120", { route: "+-" }],
     ["for its first half", "02222110", { route: "+-" }],
-    ["but not an earlier one", `01111110${MINUTE}`, { route: "+-" }],
-  ])("an alert of the same backlog inhibits an incident %s", (_name, codes, routed) => {
-    const script = `${SCRIPT.replace('"code" == 1', '"code" > 0').replace(/\.crit.*?\)/, "")}.stateChangesOnly()`;
-    const { site, backlog, delayed } = open(
-      members,
-      script,
-      INHIBITING.replace("severity = critical", "severity = warning"),
-    );
-    site.createTask({ id: "root", script: ROOT });
-    backlog(codes);
-    const paged = "route" in routed ? { ...routed, ben: "+-" } : {};
-    expect(delayed()).toEqual({ ...paged, anna: "+-", grouped: "+-", escalated: "+-" });
-  });
+    ["only during a later incident", `01111110${MINUTE}`, { route: "+-" }],
+  ])(
+    "inhibition within a backlog mutes an incident only if it covers all of it: inhibited %s",
+    (_name, codes, routed) => {
+      const script = `${SCRIPT.replace('"code" == 1', '"code" > 0').replace(/\.crit.*?\)/, "")}.stateChangesOnly()`;
+      const { site, backlog, delayed } = open(
+        members,
+        script,
+        INHIBITING.replace("severity = critical", "severity = warning"),
+      );
+      site.createTask({ id: "root", script: ROOT });
+      backlog(codes);
+      const paged = "route" in routed ? { ...routed, ben: "+-" } : {};
+      expect(delayed()).toEqual({ ...paged, anna: "+-", grouped: "+-", escalated: "+-" });
+    },
+  );
 
   test.each(["", "|max('code').as('code').usePointTimes()"])(
-    "a punctual spike in a window is not late: %s",
+    "a timely spike in a window is not treated as late data: %s",
     (more) => {
       const window = `|window().period(10s).every(10s).align()${more}|alert()`;
       const { sim, nowMs, write, delayed } = open(
@@ -251,7 +254,7 @@ inhibit_rules: [{source_matchers: [alertname = root], target_matchers: [alertnam
 });
 
 describe.each([0, 1])(
-  "member %i starts while the other one waits to send the incident,",
+  "a backlog's incident is sent once if member %i starts while the other is waiting to send it",
   (index) => {
     test.each([
       ["and gets the backlog too", true],
@@ -273,7 +276,7 @@ describe.each([0, 1])(
   },
 );
 
-test("a member that has already flushed the group still sends an incident that it fetches", () => {
+test("a member that has already flushed the group still sends an unsent incident that it fetches from a peer", () => {
   const [other, own] = [open(1), open(1)];
   other.backlog(MINUTE);
   other.sim.run(1_000);
@@ -285,7 +288,7 @@ test("a member that has already flushed the group still sends an incident that i
   expect(own.delayed()).toEqual({ anna: "+-", route: "+-" });
 });
 
-test("a critical that fell to a warning is not sent again when its points are written again", () => {
+test("a critical alert that fell to a warning is not sent again when its points are rewritten", () => {
   const { site, sim, nowMs, write, backlog, delayed } = open(1);
   const codes = "021111110";
   backlog(codes);
@@ -298,7 +301,7 @@ test("a critical that fell to a warning is not sent again when its points are wr
   expect(others).toEqual({});
 });
 
-test("a restart before the incident is sent changes none of its receivers", () => {
+test("a restart before a backlog's incident is sent does not change who receives it", () => {
   const { site, sim, backlog, delayed } = open(1);
   backlog(MINUTE);
   sim.run(3_000);

@@ -95,7 +95,7 @@ function open(
 
 describe.each(repeats([3, 1]))("on %i members", (members) => {
   test.each(["whileStopped", "duringOutage"])(
-    "an alert that came and went five times %s is sent to people once",
+    "an alert that fired and resolved five times %s is sent to people once",
     (when) => {
       const { site, program, flap, levels, ...more } = open(members);
       for (const _ of [1, 2]) {
@@ -119,7 +119,7 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     expect([site.histories(), program.join("")]).toEqual([ONCE, "+-".repeat(5)]);
   });
 
-  test("an incident that ends in a gap is reported as sent, and a later spike is not", () => {
+  test("an incident that resolves during an outage is reported as sent, and a later spike is not reported as escalated", () => {
     const { site, fail, duringOutage } = open(members);
     site.handler("escalated", { after: "10s" });
     const reached = () =>
@@ -144,7 +144,7 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     expect(reached()).not.toContain("escalated");
   });
 
-  test("an alert that is firing now is not resolved by old periods", () => {
+  test("an alert that is firing now is not resolved by catching up on old periods", () => {
     const { site, program, insert, flap, duringOutage, levels } = open(members);
     duringOutage(flap);
     for (let second = 0; second < 80; second++) {
@@ -195,7 +195,7 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     expect(PEOPLE.filter((to) => site.received.has(to))).toEqual([]);
   });
 
-  test("with .noRecoveries(), people get the summary alone", () => {
+  test("with .noRecoveries(), people get the summary without a recovery", () => {
     const { site, flap, whileStopped } = open(members, { script: `${SCRIPT}.noRecoveries()` });
     whileStopped(flap);
     site.sim.run(60_000);
@@ -229,11 +229,14 @@ describe.each(repeats([1, 3]))("a caught-up incident on %i members", (members) =
   const undelayed = { plain: "+-", grouped: "+-" };
   const delayed = { ...undelayed, escalated: "+-" };
 
-  test.each([false, true])("pages one person of each rota with after (group: %p)", (group) => {
-    const rotas = `{rota: routed, after: 10s, group: ${group}}, {rota: second, after: 20s}`;
-    const { ben, dora, ...others } = historiesOf(40, rotas);
-    expect([[ben, dora].filter(Boolean), others]).toEqual([["+-"], { ...delayed, cleo: "+-" }]);
-  });
+  test.each([false, true])(
+    "pages one person of each rota that has `after` (group: %p)",
+    (group) => {
+      const rotas = `{rota: routed, after: 10s, group: ${group}}, {rota: second, after: 20s}`;
+      const { ben, dora, ...others } = historiesOf(40, rotas);
+      expect([[ben, dora].filter(Boolean), others]).toEqual([["+-"], { ...delayed, cleo: "+-" }]);
+    },
+  );
 
   test("pages the rota of a second route, although the first has no delay", () => {
     const routes = `route:
@@ -245,20 +248,23 @@ receivers:
     expect(histories).toEqual({ ...delayed, anna: "+-", cleo: "+-" });
   });
 
-  test("pages nobody if it is shorter than after", () => {
+  test("pages nobody if it is shorter than `after`", () => {
     expect(historiesOf(4, "{rota: routed, after: 10s}")).toEqual(delayed);
   });
 
   test.each([
     [30, { ...delayed, ben: "+-" }],
     [14, delayed],
-  ])("of %i s has to outlast the delay of the first contact method too", (seconds, expected) => {
-    const histories = historiesOf(seconds, "{rota: routed, after: 10s}", (site) => {
-      site.rota("routed", "ben");
-      site.person("ben", hook("ben", { after: "10s" }), hook("phone", { after: "15s" }));
-    });
-    expect(histories).toEqual(expected);
-  });
+  ])(
+    "of %i s pages only if it also outlasts the delay of the first contact method",
+    (seconds, expected) => {
+      const histories = historiesOf(seconds, "{rota: routed, after: 10s}", (site) => {
+        site.rota("routed", "ben");
+        site.person("ben", hook("ben", { after: "10s" }), hook("phone", { after: "15s" }));
+      });
+      expect(histories).toEqual(expected);
+    },
+  );
 
   test("is sent to each handler whose delay it has outlasted", () => {
     const histories = historiesOf(30, "", (site) => {
@@ -271,34 +277,41 @@ receivers:
 
 describe.each(repeats([1, 3]))("an incident across a restart on %i members", (members) => {
   test.each([
-    ["ends after it", 0, 44, 10, 10, true],
-    ["ends before it is caught up on", 0, 44, 10, 900, true],
-    ["outlasts the delay after it too", 0, 44, 36, 1_800, true],
-    ["reaches the delay only after it", 0, 20, 18, 10, true],
+    ["ends after the restart", 0, 44, 10, 10, true],
+    ["ends before the catch-up reaches it", 0, 44, 10, 900, true],
+    ["also outlasts the delay after the restart", 0, 44, 36, 1_800, true],
+    ["reaches the delay only after the restart", 0, 20, 18, 10, true],
     ["is too short", 0, 10, 10, 10, false],
-    ["began before it", 10, 30, 0, 10, true],
-    ["was paged before it", 36, 30, 0, 10, true],
-  ])("that %s counts in full, and once", (_, before, during, after, takesMs, isPaged) => {
-    const { site, database, fail, whileStopped, levels } = open(members);
-    site.person("dora", hook("dora"));
-    site.rota("routed", "ben", "dora");
-    site.routes(ROUTES.replace("{rota: routed}", "{rota: routed, after: 30s}"));
-    site.handler("plain", { after: "30s" });
-    fail(before);
-    whileStopped(() => {
-      if (before === 0) site.sim.run(6_000);
-      fail(during);
-      if (after === 0) site.sim.run(10_000);
-      database.takesMs = takesMs;
-    });
-    fail(after);
-    site.sim.run(150_000);
-    const { ben, dora, plain, ...others } = site.histories();
-    const expected = isPaged ? "+-" : "";
-    expect([(ben ?? "") + (dora ?? ""), plain ?? "", levels()]).toEqual([expected, expected, [OK]]);
-    const once = { route: "+-", anna: "+-", inline: "+-", grouped: "+-", escalated: "+-" };
-    expect(others).toEqual(once);
-  });
+    ["began before the restart", 10, 30, 0, 10, true],
+    ["was paged before the restart", 36, 30, 0, 10, true],
+  ])(
+    "that %s is timed over its whole duration, and is sent at most once",
+    (_, before, during, after, takesMs, isPaged) => {
+      const { site, database, fail, whileStopped, levels } = open(members);
+      site.person("dora", hook("dora"));
+      site.rota("routed", "ben", "dora");
+      site.routes(ROUTES.replace("{rota: routed}", "{rota: routed, after: 30s}"));
+      site.handler("plain", { after: "30s" });
+      fail(before);
+      whileStopped(() => {
+        if (before === 0) site.sim.run(6_000);
+        fail(during);
+        if (after === 0) site.sim.run(10_000);
+        database.takesMs = takesMs;
+      });
+      fail(after);
+      site.sim.run(150_000);
+      const { ben, dora, plain, ...others } = site.histories();
+      const expected = isPaged ? "+-" : "";
+      expect([(ben ?? "") + (dora ?? ""), plain ?? "", levels()]).toEqual([
+        expected,
+        expected,
+        [OK],
+      ]);
+      const once = { route: "+-", anna: "+-", inline: "+-", grouped: "+-", escalated: "+-" };
+      expect(others).toEqual(once);
+    },
+  );
 
   test.each([10, 900])("pages nobody else once acknowledged (query: %i ms)", (takesMs) => {
     const { site, database, fail, whileStopped } = open(members);
@@ -316,7 +329,7 @@ describe.each(repeats([1, 3]))("an incident across a restart on %i members", (me
   });
 });
 
-describe.each(repeats([3, 1]))("a late result on %i members", (members) => {
+describe.each(repeats([3, 1]))("the alert of a late query result on %i members", (members) => {
   /** Adds a row, and returns 6 s before the tick that reads it. */
   function openWithRow() {
     const opened = open(members, { script: SCRIPT.replace("every(2s)", "every(20s)") });
@@ -329,7 +342,7 @@ describe.each(repeats([3, 1]))("a late result on %i members", (members) => {
     return opened;
   }
 
-  test.each([8_000, 22_000, 28_000])("after a lock of %i ms is sent once", (lockMs) => {
+  test.each([8_000, 22_000, 28_000])("is sent once after a database lock of %i ms", (lockMs) => {
     const { site, database } = openWithRow();
     database.takesMs = lockMs - 6_000;
     site.sim.run(7_000);
@@ -338,7 +351,7 @@ describe.each(repeats([3, 1]))("a late result on %i members", (members) => {
     expect(site.histories()).toMatchObject({ route: "+-", plain: "+-", ben: "+-" });
   });
 
-  test("after a restart is sent once", () => {
+  test("is sent once after a restart", () => {
     const { site, whileStopped } = openWithRow();
     whileStopped(() => site.sim.run(19_000));
     site.sim.run(120_000);
@@ -346,7 +359,7 @@ describe.each(repeats([3, 1]))("a late result on %i members", (members) => {
   });
 });
 
-test("a punctual alert that resolves within group_wait is not sent by routes", () => {
+test("an alert on timely data that resolves within group_wait is not sent by routes", () => {
   const { site, insert } = open(1);
   site.routes(ROUTES.replace("group_wait: 1s", "group_wait: 10s"));
   insert();
@@ -354,7 +367,7 @@ test("a punctual alert that resolves within group_wait is not sent by routes", (
   expect([site.histories().route, site.histories().plain]).toEqual([undefined, "+-"]);
 });
 
-test("a handler for programs that groups its events gets the summary, like people", () => {
+test("a handler for programs gets the summary instead of each event if it groups its events", () => {
   const programSpec = { group: { by: ["host"], wait: "1s", interval: "5s" } };
   const { site, program, flap, whileStopped } = open(1, { programSpec });
   whileStopped(flap);

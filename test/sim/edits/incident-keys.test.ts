@@ -65,7 +65,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.errors).toEqual([]);
   });
 
-  test("a deleted handler sends the recoveries that it missed, if its match accepts them", () => {
+  test("a deleted handler sends the recoveries that happen after its deletion, if its match accepts them", () => {
     const site = firingSite(members);
     for (const id of ["plain", "escalated"]) remove(site, id);
     site.codes = { a: 0, b: 1, c: 1 };

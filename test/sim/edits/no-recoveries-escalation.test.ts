@@ -53,7 +53,7 @@ const end = (site: Site) =>
   );
 
 describe.each(repeats([1, 3]))("on %i members", (members) => {
-  test.each([4, 0.001])("an event of %p s escalates on time, without reminders", (seconds) => {
+  test.each([4, 0.001])("a spike of %p s escalates on time, without reminders", (seconds) => {
     const site = open(members);
     spike(site, seconds);
     wait(site, 9);
@@ -228,7 +228,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(acknowledge(site).kind).toBe("done");
   });
 
-  test("an event is ended without force only once it is over", () => {
+  test("an event can be resolved manually without force only after its condition has cleared", () => {
     const site = open(members);
     site.codes["a"] = 1;
     site.feed(4, 4);
@@ -241,7 +241,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.histories()).toEqual(FIRST);
   });
 
-  test("a script's own handler escalates, and is stopped in the named topic", () => {
+  test("a script's inline handler escalates, and an acknowledgement in the named topic stops it", () => {
     const site = open(members, `${SCRIPT.replace("'web'", "'task.own'")}.hook('own').after(1m)`);
     site.routes("route: {receiver: none}\nreceivers: [{name: none}]");
     spike(site);
@@ -335,7 +335,7 @@ describe("a silence that covers the recovery", () => {
   });
 });
 
-test("the timeline has the recovery only once the escalation is over", () => {
+test("the timeline shows the recovery only after the escalation has finished", () => {
   const site = open(1);
   const timeline = () => site.call(async ({ alerts }) => alerts.reports.timeline("web", "a"));
   spike(site);
@@ -350,7 +350,7 @@ test("the timeline has the recovery only once the escalation is over", () => {
   expect(timeline().changes).toMatchObject([{ level: CRITICAL }, { level: OK }]);
 });
 
-test("an event that is unacknowledged again escalates", () => {
+test("an event that is acknowledged and then unacknowledged escalates", () => {
   const site = open(1);
   spike(site);
   acknowledge(site);
@@ -427,7 +427,7 @@ inhibit_rules: [{source_matchers: [host=b], target_matchers: [host=${target}]}]`
     expect(afterOutage("task.other", "a").histories()).toEqual({});
   });
 
-  test("pages if the rule has another target", () => {
+  test("pages if the inhibit rule targets other alerts", () => {
     expect(afterOutage("task.other", "c").histories()).toEqual({ ben: "+" });
   });
 

@@ -37,22 +37,27 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     },
   );
 
-  test.each(["accept", "fail"])("a spike is sent, if receivers first %s", (how) => {
-    const site = new Site(members);
-    site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
-    const receivers = ["route", "inline", "plain", "grouped"];
-    for (let spike = 0; spike < 2; spike++) {
-      if (how === "fail") for (const to of receivers) site.mute.add(to);
-      play(site, 1, 0.01);
-      play(site, 0, how === "fail" ? 4 : 0.01);
-      site.mute.clear();
-      if (how === "fail") site.received.clear();
-      play(site, 0, 30);
-      expect(site.histories()).toMatchObject(Object.fromEntries(receivers.map((to) => [to, "+"])));
-      if (how === "accept") expect(site.histories()).toMatchObject({ anna: "+", ben: "+" });
-      site.received.clear();
-    }
-  });
+  test.each(["accept", "fail"])(
+    "a spike is sent whether receivers accept or fail at first: %s",
+    (how) => {
+      const site = new Site(members);
+      site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
+      const receivers = ["route", "inline", "plain", "grouped"];
+      for (let spike = 0; spike < 2; spike++) {
+        if (how === "fail") for (const to of receivers) site.mute.add(to);
+        play(site, 1, 0.01);
+        play(site, 0, how === "fail" ? 4 : 0.01);
+        site.mute.clear();
+        if (how === "fail") site.received.clear();
+        play(site, 0, 30);
+        expect(site.histories()).toMatchObject(
+          Object.fromEntries(receivers.map((to) => [to, "+"])),
+        );
+        if (how === "accept") expect(site.histories()).toMatchObject({ anna: "+", ben: "+" });
+        site.received.clear();
+      }
+    },
+  );
 
   describe.each(repeats(["stop", "kill"]))(
     "a spike that is unsent at a %s of all members",
@@ -104,7 +109,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.histories()["route"]).toBe("++");
   });
 
-  test("a message about another alert of the group leaves the recovery out", () => {
+  test("a message about another alert of the group omits the recovery", () => {
     const site = new Site(members);
     site.createTask({ script: BARE });
     play(site, 1);
@@ -124,7 +129,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.histories()["route"]).toBe("++");
   });
 
-  test("an edit of the alert's ID ends the reminders of the old one", () => {
+  test("changing the alert's ID resolves the old ID without sending a recovery", () => {
     const site = new Site(members);
     site.createTask({ script: `${BARE}.topic('web')` });
     play(site, 1);
@@ -134,7 +139,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(Object.values(site.histories()).join()).not.toContain("-");
   });
 
-  test("without routes the topic keeps the last level, and routes that come later end it", () => {
+  test("without routes the topic keeps the last level, and adding routes later resolves the alert", () => {
     const site = new Site(members);
     site.call(({ cluster }) => cluster.routes.delete());
     site.createTask({ script: BARE });

@@ -7,7 +7,7 @@ import { play, RESTARTS } from "./play.ts";
 
 describe.each(Object.keys(EDITS))("%s", (name) => {
   test.each(repeats(RESTARTS.toReversed()))(
-    "loses and invents no notification with %s",
+    "causes no lost or spurious notification with %s",
     (restart) => play(EDITS[name], 1, restart),
   );
 });

@@ -66,7 +66,7 @@ describe.each([
     ["inserting two rules", [A], [B, C, A]],
   ])("%s", (_, before, after) => {
     test.each(repeats(members === 1 ? RESTARTS : [RESTARTS[0], RESTARTS[2]]))(
-      "sends nothing with %s",
+      "sends no notification with %s",
       (restart) => {
         const site = new Site(members, { redundancy });
         define(site, before);

@@ -75,7 +75,7 @@ describe.each(repeats([1, 3]))("two Prometheus rules with one name on %i members
     return site;
   };
 
-  test("an alert continues when its rule moves to the second task", () => {
+  test("an alert keeps firing when its rule moves to the second task", () => {
     const site = firingSite();
     site.feed(2);
     site.createTask({ id: "web-2", script: rule("warning", 0) });
@@ -102,7 +102,7 @@ test("a task that is renamed while nothing fires gets the topic of its new ID", 
   expect(topics.map(({ id }) => id)).toEqual(["task.frontend"]);
 });
 
-test("a task that is renamed repeatedly on five members sends nothing", () => {
+test("renaming a task repeatedly on five members sends no notification", () => {
   const ids = ["web", "a", "b", "c", "d", "e"];
   const edit = (site) =>
     ids.slice(1).forEach((id, i) => {

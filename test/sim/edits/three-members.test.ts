@@ -5,7 +5,7 @@ import { EDITS } from "./edits.ts";
 import { play, RESTARTS } from "./play.ts";
 
 describe.each(Object.keys(EDITS))("%s", (name) => {
-  test.each(RESTARTS)("loses and invents no notification with %s", (restart) =>
+  test.each(RESTARTS)("causes no lost or spurious notification with %s", (restart) =>
     play(EDITS[name], 3, restart),
   );
 });

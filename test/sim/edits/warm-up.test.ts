@@ -66,7 +66,7 @@ test.each([
     "another window",
     below(WINDOW, "|window().period(16s).every(2s)|min('state_duration').as('state_duration')"),
   ],
-])("an alert keeps firing until %s has forgotten the partial windows", (_, script) => {
+])("an alert keeps firing until %s no longer depends on partial windows", (_, script) => {
   const site = editedSite(script, transformed(script));
   site.feed(120);
   expect(site.histories().plain).toBe("+");
@@ -75,7 +75,7 @@ test.each([
   expect(site.histories().plain).toBe("+-");
 });
 
-test("an alert keeps firing while a partial window is above and below its threshold", () => {
+test("an alert keeps firing while the value of a partial window crosses its threshold", () => {
   const mean = WINDOW.replace("sum(", "mean(").replace(">= 25", ">= 0.7");
   const site = editedSite(mean, transformed(mean));
   for (const code of [0, 1]) {
@@ -85,7 +85,7 @@ test("an alert keeps firing while a partial window is above and below its thresh
   expect(site.histories().plain).toBe("+");
 });
 
-test("an alert keeps firing when its tumbling window gets a second reader", () => {
+test("an alert keeps firing when a second node is attached to its tumbling window", () => {
   const tumbling = WINDOW.replace("every(2s)", "every(60s)");
   const edited = tumbling.replace("data|", "var w = data|").replace("|sum", "\nw|log()\nw|sum");
   const site = new Site(1);
@@ -96,7 +96,7 @@ test("an alert keeps firing when its tumbling window gets a second reader", () =
   expect(site.histories().plain).toBe("+");
 });
 
-test("an alert keeps firing until its window is full of a field that the edit adds", () => {
+test("an alert keeps firing until its window has filled with a field that an edit added", () => {
   const edited = WINDOW.replace("data|", `data|eval(lambda: abs("code")).as('size').keep()|`);
   const site = editedSite(WINDOW, edited.replace("sum('code')", "sum('size')"));
   site.feed(80);
@@ -128,7 +128,7 @@ test.each([
   ["window of points", POINTS],
   ["window above changeDetect", CHANGES],
   ["sampled window", SAMPLED],
-])("an alert resolves once its new %s is full, if the data is good", (_, script) => {
+])("an alert whose condition has cleared resolves once its new %s is full", (_, script) => {
   const site = editedSite(script);
   site.recover();
   if (script === CHANGES) site.restart();
@@ -142,7 +142,7 @@ test("an edit that keeps the duration and raises its threshold resolves the aler
   expect(editedSite(DURATION, DURATION.replace(">= 60", ">= 600")).histories().plain).toBe("+-");
 });
 
-test("another condition resolves the alert while the duration is rebuilt", () => {
+test("a second condition can resolve the alert while the duration is rebuilt", () => {
   const site = editedSite(DURATION.replace(">= 60", '>= 60 AND "code" < 5'));
   site.codes.a = 9;
   site.feed(2);
@@ -270,7 +270,7 @@ test.each([
   expect(site.histories().plain).toBe("+-+");
 });
 
-test("an alert keeps firing while a window that both last and sum read is rebuilt", () => {
+test("an alert keeps firing while a window that feeds both last() and sum() is rebuilt", () => {
   const both = WINDOW.replace("data|", "var w = data|").replace(
     "|sum('code').as('state_duration')",
     "\nvar sum = w|sum('code')\nw|last('code')|join(sum).as('l', 's')",
@@ -289,7 +289,7 @@ test("an alert on one value of a restarted duration fires until that value has p
   expect(site.histories().plain).toBe("+-");
 });
 
-test("another condition in an eval resolves only its own host's alert, on three members", () => {
+test("on three members, a second condition in an eval resolves only the alert of the affected host", () => {
   const script = reading(DURATION, FLAG, '"bad"');
   const site = new Site(3);
   site.codes.b = 1;
@@ -302,7 +302,7 @@ test("another condition in an eval resolves only its own host's alert, on three 
   expect(Object.fromEntries(site.received.get("plain"))).toEqual({ a: ["+", "-"], b: ["+"] });
 });
 
-test("the points that changeDetect drops send nothing while a duration is rebuilt", () => {
+test("points that changeDetect drops cause no notification while a duration is rebuilt", () => {
   const script = reading(DURATION, `${FLAG}|changeDetect('bad')`, '"bad"');
   const site = editedSite(script.replace(".stateChangesOnly()", ""));
   const before = site.histories().plain;

@@ -50,7 +50,7 @@ describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
     expect(median(died)).toBeLessThan(median(silent));
   });
 
-  test("see within 100 ms that a member left, and take it back", () => {
+  test("see within 100 ms that a member has left, and accept it when it returns", () => {
     const { cluster } = formed(n, 1);
     for (let i = 0; i < 3; i++) expect(left(cluster)).toBeLessThanOrEqual(100);
     expect(cluster.allSeeAll()).toBe(true);

@@ -40,7 +40,7 @@ test("a kill soon after an edit has renumbered the alert node does not resolve i
   expect(history).toMatchObject([{ receiver: `${SCRIPT}/0`, level: CRITICAL }]);
 });
 
-test("an alert that a handler knows only from its topic is inhibited, also after a restart", () => {
+test("an alert that a handler knows only from its topic's state is inhibited, even after a restart", () => {
   const history = historyOf({
     handler: { afterMs: 1_000 },
     levels: [OK, CRITICAL],
@@ -54,7 +54,7 @@ test("an alert that a handler knows only from its topic is inhibited, also after
   expect(history[0]?.atMs).toBeGreaterThanOrEqual(12_000);
 });
 
-test("one of three members moves an alert to the new receiver of a script", () => {
+test("when a script's receiver changes, only one of three members moves the alert to the new receiver", () => {
   const history = historyOf({
     members: 3,
     levels: [CRITICAL],
@@ -98,7 +98,7 @@ test.each([
   [SCRIPT, 1],
   [SCRIPT, 3],
 ])(
-  "%s moves a silenced alert although its %i members restart during the silence",
+  "%s moves a silenced alert to its new receiver although all %i members restart during the silence",
   (id, members) => {
     const history = historyOf({
       ...(id === "h" && { handler: {} }),
@@ -121,7 +121,7 @@ test.each([
 );
 
 test.each([[1, 0, 300], ...EVERY_MEMBER.map((member) => [3, member, 30_000])])(
-  "a former receiver that is down gets its recovery later: %i members, %i is killed",
+  "a former receiver that is down gets its recovery later (%i members, member %i is killed)",
   (members, member, forMs) => {
     const history = historyOf({
       handler: {},
@@ -154,7 +154,7 @@ test("the new receiver of a group gets nothing about an alert that resolves befo
   ]);
 });
 
-test("keep: all queues only changes for changed(), also while the receiver is down", () => {
+test("keep: all with changed() queues only level changes, even while the receiver is down", () => {
   const history = historyOf({
     handler: { task: "each", keep: "all", match: "changed() == TRUE" },
     levels: [CRITICAL],
@@ -166,7 +166,7 @@ test("keep: all queues only changes for changed(), also while the receiver is do
   expect(history).toMatchObject([{ level: CRITICAL, tick: 0 }]);
 });
 
-test("keep: all queues the first change after a restart for changed()", () => {
+test("keep: all with changed() queues the first level change after a restart", () => {
   const history = historyOf({
     handler: { task: "each", keep: "all", match: "changed() == TRUE" },
     levels: [CRITICAL, CRITICAL, OK, OK, CRITICAL],
@@ -202,7 +202,7 @@ test("a member that gets its points late does not repeat them after the alert no
   expect(history).toMatchObject([{ level: CRITICAL }, { level: OK }]);
 });
 
-test("a member's backlog is inhibited in an earlier period, after a kill of all members", () => {
+test("an alert in a member's backlog is inhibited if its cause fired at that time, even after a kill of all members", () => {
   const history = historyOf({
     handler: {},
     members: 3,
@@ -221,7 +221,7 @@ test("a member's backlog is inhibited in an earlier period, after a kill of all 
   expect(history).toEqual([]);
 });
 
-test("an alert that is inhibited while it moves reaches the new receiver after a restart", () => {
+test("an alert that is inhibited while its receiver changes reaches the new receiver after a restart", () => {
   const history = historyOf({
     handler: {},
     levels: Array.from({ length: 10 }, () => CRITICAL),
@@ -234,7 +234,7 @@ test("an alert that is inhibited while it moves reaches the new receiver after a
   expect(levelsAt(history, "h/1")).toEqual([CRITICAL]);
 });
 
-test("three members move an alert once to the new receiver of keep: all with changed()", () => {
+test("with keep: all and changed(), three members send an alert to a new receiver only once", () => {
   const history = historyOf({
     handler: { task: "each", keep: "all", match: "changed() == TRUE" },
     members: 3,

@@ -12,10 +12,13 @@ function wrongHistories(seed: number, members: number): readonly string[] {
   return violationsOf(simulate(randomPlan(seed, members))).map(headline);
 }
 
-test.each(repeats(seeds(6, 300), 2))("one member keeps every promise with seed %i", (seed) => {
-  expect(wrongHistories(seed, 1)).toEqual([]);
-});
+test.each(repeats(seeds(6, 300), 2))(
+  "one member satisfies all delivery guarantees with seed %i",
+  (seed) => {
+    expect(wrongHistories(seed, 1)).toEqual([]);
+  },
+);
 
-test.each(seeds(1, 60))("three members keep every promise with seed %i", (seed) => {
+test.each(seeds(1, 60))("three members satisfy all delivery guarantees with seed %i", (seed) => {
   expect(wrongHistories(seed, 3)).toEqual([]);
 });

@@ -44,11 +44,11 @@ function killAtOperations(plan: Plan, step: number): readonly string[] {
   return wrong;
 }
 
-test("one member keeps every promise whichever storage operation it is killed at", () => {
+test("one member satisfies all delivery guarantees if it is killed at any storage operation", () => {
   expect(killAtOperations(SCENARIO, 1)).toEqual([]);
 });
 
-test("a kill during an edit leaves no alert at the former receiver, and none from the new one", () => {
+test("after a kill during an edit, the former receiver has no open alert and the new one lacks none", () => {
   const handlers = SCENARIO.handlers.filter(({ id }) => id === "inline" || id === "all");
   const plan: Plan = {
     ...SCENARIO,
@@ -65,6 +65,6 @@ test("a kill during an edit leaves no alert at the former receiver, and none fro
 
 const step = sized(61, 1);
 
-test(`three members keep every promise with kills at storage operations ${step} apart`, () => {
+test(`three members satisfy all delivery guarantees with kills at storage operations ${step} apart`, () => {
   expect(killAtOperations({ ...SCENARIO, members: 3, calmMs: 25_000 }, step)).toEqual([]);
 });

@@ -28,7 +28,7 @@ test("editing a task while its receiver hangs does not repeat a recovery", () =>
   expect(wrongHistories(527725076, 3)).toEqual([]);
 });
 
-test("three members keep every promise if they crash while a receiver hangs", () => {
+test("three members satisfy all delivery guarantees if they crash while a receiver hangs", () => {
   expect(wrongHistories(900009, 3)).toEqual([]);
 });
 
@@ -48,8 +48,8 @@ test.each([338, 386])(
 );
 
 test.each([
-  ["an event that is left out stops counting as waiting", 65, 1],
-  ["the sweep does not count what waits for the next tick", 29, 3],
+  ["an event that is skipped no longer counts as waiting", 65, 1],
+  ["the sweep does not count a notification that waits for the next tick as a repair", 29, 3],
 ])("%s", (_, seed, members) => {
   expect(wrongHistories(seed, members).filter((text) => text.startsWith("at rest"))).toEqual([]);
 });

@@ -17,8 +17,8 @@ function killAll(atMs: number, forMs: readonly number[]): Disturbance[] {
 }
 
 // Any of the members can be the first owner.
-describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
-  test("restarted, the changes of a task that repeats its level are neither delayed nor lost", () => {
+describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
+  test("restarts, the changes of a task that repeats its level are neither delayed nor lost", () => {
     const history = historyOf({
       members: 3,
       handler: { task: "each", match: "changed() == TRUE" },
@@ -33,7 +33,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     ]);
   });
 
-  test("down during a level that match rejects, the return is still a change", () => {
+  test("is down during a level that match rejects, the return to the earlier level still counts as a change", () => {
     const ticks = ticksOf({
       handler: { match: "changed() == TRUE AND level() != WARNING" },
       levels: [CRITICAL, CRITICAL, WARNING, WARNING, CRITICAL, OK],
@@ -43,7 +43,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     expect(ticks).toEqual([0, 4, 5]);
   });
 
-  test("getting a backlog after a restart, an old point is no change", () => {
+  test("gets a backlog after a restart, an old point does not count as a change", () => {
     const ticks = ticksOf({
       handler: { match: "changed() == TRUE AND level() != WARNING" },
       levels: [CRITICAL, CRITICAL, CRITICAL, WARNING],
@@ -52,7 +52,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     expect(ticks).toEqual([0]);
   });
 
-  test("back after a silence, a flap that it had stored is not sent afterwards", () => {
+  test("returns after a silence, the flapping events that it had stored are not sent", () => {
     const ticks = ticksOf({
       handler: {},
       levels: [CRITICAL, CRITICAL, OK, CRITICAL],
@@ -64,7 +64,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     expect(ticks).toEqual([0]);
   });
 
-  test("paused while an escalation falls due, a new receiver still gets the alert", () => {
+  test("is paused when an escalation becomes due, a new receiver still gets the alert", () => {
     const history = historyOf({
       members: 3,
       handler: { afterMs: 2_000 },
@@ -81,7 +81,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     ]);
   });
 
-  test("restarted during a slow request, that request is not repeated", () => {
+  test("restarts during a slow request, that request is not repeated", () => {
     const ticks = ticksOf({
       handler: {},
       levels: [CRITICAL, OK],
@@ -93,7 +93,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     expect(ticks).toEqual([0, 1]);
   });
 
-  test("back during a request that then fails, only one member retries a script's handler", () => {
+  test("returns during a request that then fails, only one member retries a script's handler", () => {
     const ticks = ticksOf({
       levels: [OK, OK, WARNING, WARNING, WARNING, OK],
       disturbances: [
@@ -104,7 +104,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     expect(ticks).toEqual([2, 5]);
   });
 
-  test("restarted after a recovery, a recovery from a level that match rejects is sent", () => {
+  test("restarts after a recovery, a later recovery from a level that match rejects is sent", () => {
     const ticks = ticksOf({
       handler: { task: "each", match: "changed() == TRUE AND level() != WARNING" },
       levels: [OK, CRITICAL, OK, OK, OK, OK, WARNING, WARNING, OK],
@@ -113,7 +113,7 @@ describe.each(repeats([0, 1, 2]))("with member %i", (member) => {
     expect(ticks).toEqual([1, 2, 8]);
   });
 
-  test("back first after a crash of all, a queue is sent in order", () => {
+  test("returns first after all members have crashed, the queued events are sent in order", () => {
     const ticks = ticksOf({
       handler: { keep: "all" },
       levels: [CRITICAL, OK, WARNING, OK, OK, OK, CRITICAL],
@@ -170,7 +170,7 @@ test("a silenced alert whose state was lost in a crash of all members is still r
 });
 
 test.each(repeats([1, 3]))(
-  "on %i members, keep: all continues its queue while the handler is deleted",
+  "on %i members, keep: all keeps its queue while the handler is deleted and defined again",
   (members) => {
     const ticks = ticksOf({
       members,

@@ -57,7 +57,7 @@ describe.each([
   ["a standalone member", 1, 0],
   ["the first owner", 4, 0],
   ["a member that is no owner", 4, 3],
-])("%s that gets a partition back", (_who, size, rank) => {
+])("%s that is assigned an input partition again", (_who, size, rank) => {
   test("does not repeat an alert that it raised after the last commit", () => {
     const { read, lose, levels } = readerOf(size, rank);
     read(1, { 1: 50, 2: 50, 3: 5 });
@@ -67,7 +67,7 @@ describe.each([
     expect(levels()).toEqual([CRITICAL, OK]);
   });
 
-  test("does not resolve an alert because of the points before it", () => {
+  test("does not resolve an alert when it reads the earlier points again", () => {
     const { read, lose, levels } = readerOf(size, rank);
     read(1, { 1: 50, 2: 5 });
     lose(1);
@@ -76,7 +76,7 @@ describe.each([
   });
 });
 
-test("a partition that moves on before its backlog is read leaves the alert firing", () => {
+test("an alert keeps firing if its input partition is reassigned before the backlog is read", () => {
   const { read, lose, levels } = readerOf(3, 1);
   read(1, { 1: 50, 2: 5 }, { by: 0 });
   read(1, { 1: 50 });
@@ -84,7 +84,7 @@ test("a partition that moves on before its backlog is read leaves the alert firi
   expect(levels()).toEqual([CRITICAL]);
 });
 
-test("a late point of a partition that stays is sent, although another partition is lost", () => {
+test("a late point of a retained input partition is evaluated, although another partition is revoked", () => {
   const { read, lose, levels } = readerOf(1, 0);
   read(1, { 9: 5 });
   lose(2);

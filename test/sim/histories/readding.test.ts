@@ -96,20 +96,23 @@ test.each([
   { seed: 2, latencyMs: 1, keep: "all" },
   { seed: 3, latencyMs: 20, keep: undefined },
   { seed: 4, latencyMs: 20, keep: "all" },
-])("the receiver gets every level once, in order and without a pause, with %j", (given) => {
-  const site = open(given);
-  const stop = site.flap();
-  site.cluster.run(1_000);
-  site.remove();
-  site.cluster.run(1_000);
-  site.add();
-  site.cluster.run(1_000);
-  stop();
-  const history = site.drain();
-  expect(history.map(({ tick }) => tick)).toEqual(site.ticks);
-  const gaps = history.slice(1).map(({ atMs }, i) => atMs - history[i].atMs);
-  expect(Math.max(...gaps)).toBeLessThan(2 * SLOW_RESPONSE_MS);
-});
+])(
+  "while a member is removed and re-added, the receiver gets every level once, in order and without a pause: %j",
+  (given) => {
+    const site = open(given);
+    const stop = site.flap();
+    site.cluster.run(1_000);
+    site.remove();
+    site.cluster.run(1_000);
+    site.add();
+    site.cluster.run(1_000);
+    stop();
+    const history = site.drain();
+    expect(history.map(({ tick }) => tick)).toEqual(site.ticks);
+    const gaps = history.slice(1).map(({ atMs }, i) => atMs - history[i].atMs);
+    expect(Math.max(...gaps)).toBeLessThan(2 * SLOW_RESPONSE_MS);
+  },
+);
 
 test.each(["h", "inline"])(
   "%s gets the current level of alerts that changed only on the removed member",
@@ -131,7 +134,7 @@ test.each(["h", "inline"])(
 );
 
 test.each(repeats([1, 20]))(
-  "members that lag deliver what they raised meanwhile, at %i ms",
+  "lagging members deliver the events that they raised while a member was removed (latency: %i ms)",
   (latencyMs) => {
     const lagMs = 3 * TICK_MS;
     const site = open({ lagMs, latencyMs });

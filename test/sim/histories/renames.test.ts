@@ -73,13 +73,16 @@ describe.each(repeats([0, 1, 2]))("a renamed task whose points reach only member
 
 describe.each(repeats([1, 3]))("a renamed handler on %i members", (members) => {
   describe.each([{}, { keep: "all" }, { repeat: "1h" }])("with %j", (settings) => {
-    test.each(["b", "bc", "ba", "bcd"])("sends each level once as %s", (ids) => {
-      const { levels, renameHandler, write } = setUp(members, settings);
-      write(CRITICAL);
-      for (const [i, id] of [...ids].entries()) renameHandler(ids[i - 1] ?? "a", id);
-      write(OK);
-      expect(levels()).toEqual([CRITICAL, OK]);
-    });
+    test.each(["b", "bc", "ba", "bcd"])(
+      "sends each level once when it is renamed through the IDs %s",
+      (ids) => {
+        const { levels, renameHandler, write } = setUp(members, settings);
+        write(CRITICAL);
+        for (const [i, id] of [...ids].entries()) renameHandler(ids[i - 1] ?? "a", id);
+        write(OK);
+        expect(levels()).toEqual([CRITICAL, OK]);
+      },
+    );
   });
 
   test.each([{}, { keep: "all" }])("with %j sends the events that were queued", (settings) => {

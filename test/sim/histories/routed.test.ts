@@ -7,13 +7,13 @@ import { playRouted, routedPlan } from "./routed.ts";
 
 for (const members of [1, 3]) {
   test.each(repeats(seeds(3, 200)))(
-    `groups on ${members} members keep every promise with seed %i`,
+    `route groups on ${members} members satisfy all delivery guarantees with seed %i`,
     (seed) => {
       expect(playRouted(routedPlan(seed, members)).violations).toEqual([]);
     },
   );
 }
 
-test("an alert is sent again after a request in doubt has omitted it", () => {
+test("an alert is sent again after a request with an unknown outcome has omitted it", () => {
   expect(playRouted(routedPlan(41, 1)).violations).toEqual([]);
 });

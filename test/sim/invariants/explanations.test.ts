@@ -34,10 +34,10 @@ test.each([
   ["away for almost the wait, connected again at its end", "host-down", 2, 10_027, 1_587, true],
   ["away and connected again long before the wait is over", "host-down", 2, 8_000, 1_000, false],
   ["away after both sends", "host-down", 2, 15_000, 5_000, false],
-  ["it sent neither", "host-down", 1, 10_027, 1_587, false],
-  ["it left in order", "leave", 2, 10_027, 1_587, false],
+  ["the absent member sent neither request", "host-down", 1, 10_027, 1_587, false],
+  ["it left gracefully", "leave", 2, 10_027, 1_587, false],
 ] as const)(
-  "a first owner that comes back as the wait ends: %s",
+  "a duplicate is excused only if the first owner reconnects as the takeover delay ends: %s",
   (_what, kind, who, at, ms, is) => {
     const explanations = new Explanations(frameOf(3, [2, 0, 1]));
     explanations.add(faultOf(kind, who, ms), at);
@@ -48,19 +48,22 @@ test.each([
 );
 
 test.each([
-  ["two producers act for themselves", "crash", [1, 2], 1, 10_500, true],
-  ["one that raised nothing sends", "crash", [1], 1, 10_500, false],
+  ["two producers each send the event", "crash", [1, 2], 1, 10_500, true],
+  ["a member that is not a producer sends it", "crash", [1], 1, 10_500, false],
   ["the same process sends twice", "crash", [1, 2], 2, 10_500, false],
-  ["raised long after its process was surely gone", "crash", [1, 2], 1, 18_500, false],
-  ["a silent host is not gone yet by then", "host-down", [1, 2], 1, 18_500, true],
-  ["raised when that one was gone too", "host-down", [1, 2], 1, 20_500, false],
-] as const)("a sole owner dies at 10 s: %s", (_what, kind, producers, first, at, is) => {
-  const explanations = new Explanations(frameOf(1, [0]));
-  explanations.add(faultOf(kind, 0, 500), 10_000);
-  const event = raisedBy(producers, at);
-  const sends = [sendBy(first, at + 2_000), sendBy(2, at + 2_010)] as const;
-  expect(explanations.explains([sends[0]], sends[1], event)).toBe(is);
-});
+  ["it is raised long after the crash was detected", "crash", [1, 2], 1, 18_500, false],
+  ["it is raised before a silent host counts as gone", "host-down", [1, 2], 1, 18_500, true],
+  ["it is raised after a silent host counts as gone", "host-down", [1, 2], 1, 20_500, false],
+] as const)(
+  "a duplicate is excused only if two producers send it soon after the sole owner dies: %s",
+  (_what, kind, producers, first, at, is) => {
+    const explanations = new Explanations(frameOf(1, [0]));
+    explanations.add(faultOf(kind, 0, 500), 10_000);
+    const event = raisedBy(producers, at);
+    const sends = [sendBy(first, at + 2_000), sendBy(2, at + 2_010)] as const;
+    expect(explanations.explains([sends[0]], sends[1], event)).toBe(is);
+  },
+);
 
 test.each([
   ["it arrived after the newer one", 1, 12_500, false, true],
@@ -68,25 +71,34 @@ test.each([
   ["the same without a fault", 1, 10_500, false, false],
   ["it ended before that data time", 1, 9_500, true, false],
   ["the newer one's sender had sent it", 0, 10_500, true, false],
-] as const)("an older event and a repeat at 60 s: %s", (_what, member, at, hasFault, is) => {
-  const older = { ...sendBy(member, at), time: DATA_TIME, level: 2 };
-  const newer = { ...sendBy(0, 12_000), time: DATA_TIME + 10_000 };
-  const explanations = new Explanations(frameOf(3, [0, 1, 2], [older, newer]));
-  if (hasFault) explanations.add(faultOf("clog", 2, 2_000), 9_000);
-  const repeat = { ...newer, startedAt: 60_000 };
-  expect(explanations.explains([newer], repeat, raisedBy([0], 12_000))).toBe(is);
-});
+] as const)(
+  "a repeat is excused only if another member's older request may have overwritten the event: %s",
+  (_what, member, at, hasFault, is) => {
+    const older = { ...sendBy(member, at), time: DATA_TIME, level: 2 };
+    const newer = { ...sendBy(0, 12_000), time: DATA_TIME + 10_000 };
+    const explanations = new Explanations(frameOf(3, [0, 1, 2], [older, newer]));
+    if (hasFault) explanations.add(faultOf("clog", 2, 2_000), 9_000);
+    const repeat = { ...newer, startedAt: 60_000 };
+    expect(explanations.explains([newer], repeat, raisedBy([0], 12_000))).toBe(is);
+  },
+);
 
 test.each([
   ["its clock is ahead by more than the gap", 500, 1, true],
   ["the gap is longer than the drift", 500, 10, false],
   ["its clock is behind", -500, 1, false],
-] as const)("another member has just ended an older request: %s", (_what, driftPpm, gapMs, is) => {
-  const older = { ...sendBy(1, 9_990), time: -1, level: 2 };
-  const members = [{ driftPpm: 0 }, { driftPpm }];
-  const explanations = new Explanations({ ...frameOf(2, [0, 1], [older]), members } as AlertFrame);
-  const [first, second, third] = [10_000 + gapMs, 11_000, 12_000].map((at) => sendBy(0, at));
-  const event = raisedBy([0], 9_000);
-  expect(explanations.explains([first], second, event)).toBe(is);
-  expect(explanations.explains([first, second], third, event)).toBe(false);
-});
+] as const)(
+  "a repeat right after another member's older request is excused only by clock drift: %s",
+  (_what, driftPpm, gapMs, is) => {
+    const older = { ...sendBy(1, 9_990), time: -1, level: 2 };
+    const members = [{ driftPpm: 0 }, { driftPpm }];
+    const explanations = new Explanations({
+      ...frameOf(2, [0, 1], [older]),
+      members,
+    } as AlertFrame);
+    const [first, second, third] = [10_000 + gapMs, 11_000, 12_000].map((at) => sendBy(0, at));
+    const event = raisedBy([0], 9_000);
+    expect(explanations.explains([first], second, event)).toBe(is);
+    expect(explanations.explains([first, second], third, event)).toBe(false);
+  },
+);

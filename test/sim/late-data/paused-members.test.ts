@@ -84,28 +84,32 @@ test.each(repeats([false, true]))(
 test.each([
   ["has passed", 60, "+-"],
   ["has not reached", 16, ""],
-])("a finished critical whose warning %s the step of a call rings, or not", (_, end, signs) => {
-  const site = new Site(1);
-  const [member] = site.sim.members;
-  site.person("ben", hook("ben"), hook("call", { after: "20s", levels: ["CRITICAL"] }));
-  site.routes(routesOf("group: true"));
-  site.createTask({ script: `${STREAM}.warn(lambda: "bad" < 0)` });
-  site.sim.run(12_000);
-  const startMs = Math.floor(serverOf(member).clock.now().ms);
-  const lineOf = (bad: number, second: number) => `m,host=a bad=${bad} ${startMs + second * 1_000}`;
-  write(member, [lineOf(-1, 0)]);
-  site.sim.run(90_000);
-  write(member, [lineOf(1, end - 10), lineOf(0, end)]);
-  site.sim.run(30_000);
-  expect(["ben", "call"].map((to) => signsOf(site, to, "a"))).toEqual(["++-", signs]);
-});
+])(
+  "a resolved critical alert triggers a call only if its warning has lasted until the call's step: it %s that step",
+  (_, end, signs) => {
+    const site = new Site(1);
+    const [member] = site.sim.members;
+    site.person("ben", hook("ben"), hook("call", { after: "20s", levels: ["CRITICAL"] }));
+    site.routes(routesOf("group: true"));
+    site.createTask({ script: `${STREAM}.warn(lambda: "bad" < 0)` });
+    site.sim.run(12_000);
+    const startMs = Math.floor(serverOf(member).clock.now().ms);
+    const lineOf = (bad: number, second: number) =>
+      `m,host=a bad=${bad} ${startMs + second * 1_000}`;
+    write(member, [lineOf(-1, 0)]);
+    site.sim.run(90_000);
+    write(member, [lineOf(1, end - 10), lineOf(0, end)]);
+    site.sim.run(30_000);
+    expect(["ben", "call"].map((to) => signsOf(site, to, "a"))).toEqual(["++-", signs]);
+  },
+);
 
 test.each([
   ["has outlasted the delay", [20, 65], false, "+-"],
   ["is shorter than the delay", [50, 65], false, ""],
   ["is acknowledged at once", [20, 65], true, ""],
 ])(
-  "an SQL incident that ends just after a stall, and %s, is sent or not",
+  "an SQL incident that ends just after a stall is sent only if it is unacknowledged and outlasts the delay: it %s",
   (_, bad, isAcknowledged, signs) => {
     let startMs = Infinity;
     const story = { rule: "threshold", bad: [bad] };

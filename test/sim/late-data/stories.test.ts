@@ -12,12 +12,12 @@ import { storyOf } from "./story.ts";
 const SEEDS = seeds(200, 3_000);
 
 test.each(repeats([SEEDS.slice(0, 20), SEEDS.slice(20)]).flat())(
-  "one member differs from punctual data only as allowed, with seed %i",
+  "on one member, late data differs from timely data only in the allowed ways, with seed %i",
   (seed) => expect(compare(storyOf(seed, 1)).violations).toEqual([]),
 );
 
 test.each(repeats(seeds(30, 500)))(
-  "three members differ from punctual data only as allowed, with seed %i",
+  "on three members, late data differs from timely data only in the allowed ways, with seed %i",
   (seed) => expect(compare(storyOf(seed, 3)).violations).toEqual([]),
 );
 
@@ -45,7 +45,7 @@ test.each([
 });
 
 test.each(repeats(["failed source", "restart"].flatMap((one) => [10, 800].map((ms) => [one, ms]))))(
-  "after a %s with queries of %i ms, a missed critical is sent, and repeated only if it returns",
+  "after a %s with queries of %i ms, a missed critical alert is sent, and is repeated only if it fires again",
   (disturbance, queryMs) => {
     const hosts = [3, 5, 7, 9].flatMap((warnings) =>
       [0, 4, 6].map((criticals) =>
@@ -69,7 +69,7 @@ test.each(
     ["slow source", "stall", "restart", "failed source"].map((one) => [one, members]),
   ),
 )(
-  "after a %s, groups that have a warning get its critical once, on %i members",
+  "after a %s, groups that were sent a warning get its rise to critical once, on %i members",
   (disturbance, members) => {
     // In periods: the critical begins before or in the gap, and ends in it, at its edge or after it.
     const hosts = [2, 10, 11, 13].flatMap((rise) =>
@@ -98,7 +98,7 @@ test.each(
 test.each([
   ["a second critical in the gap", 31, 2],
   ["no critical if the gap has only the warning", 21, 1],
-])("a route whose last message has resolved a critical gets %s", (_, value, count) => {
+])("a route whose last message resolved a critical alert gets %s", (_, value, count) => {
   const hosts = [Array(40).fill(21).fill(31, 0, 7).fill(value, 10, 20)];
   const story = { members: 1, from: 47, to: 104, rule: "threshold", queryMs: 10, hosts };
   const messages = playLevels({ ...story, disturbance: "slow source", hasGroups: true }, 280);
@@ -244,7 +244,7 @@ const CASES = {
 };
 
 test.each(repeats([1, 3]).flatMap((members) => Object.keys(CASES).map((name) => [name, members])))(
-  "%s pages as punctual data would, on %i members",
+  "%s pages as it would with timely data, on %i members",
   (name, members) => {
     const [story, pages] = CASES[name];
     const bad = (story.bad.match(/\S+/g) ?? []).map((span) => span.split("-").map(Number));
@@ -260,7 +260,7 @@ test.each(repeats([1, 3]).flatMap((members) => Object.keys(CASES).map((name) => 
 );
 
 test.each(["ordinary", "table updated in place"])(
-  "a failure that begins soon after an outage pages on time for the user %p",
+  "a failure that begins soon after an outage pages on time in the scenario %p",
   (user) => {
     for (let start = 165; start < 300; start += 30) {
       const story = { ...OUTAGE, members: 1, rule: "for on selected rows", user, lastBad: 400 };
@@ -299,7 +299,7 @@ test.each([
   ["no rows are missing", "ordinary", [], 110, 0],
   ["a shipper has resent the missing rows", "shipper", [], 150, 0],
 ])(
-  "after an outage, the status tells whether an alert is withheld if %s",
+  "after an outage, the status reports a withheld alert only while rows are missing: %s",
   (_, user, bad, end, count) => {
     const story = { ...OUTAGE, members: 1, rule: "missing rows", to: 92, user, bad };
     const { messages, warnings } = play(story, end);
@@ -313,25 +313,28 @@ test.each([
 test.each([
   ["outlasts", 180, "+-"],
   ["ends during", 140, ""],
-])("a stalled incident that %s a silence is sent as a digest, or not", (_, end, signs) => {
-  const story = {
-    ...STREAM,
-    members: 1,
-    flushMs: 3_400,
-    rule: "for",
-    disturbance: "stall behind two proxies",
-    from: 67,
-    to: 167,
-    muting: "past silence",
-    bad: [[50, end]],
-    lastBad: end,
-  };
-  expect(
-    outcomeOf(story)
-      .messages.digest.map(({ sign }) => sign)
-      .join(""),
-  ).toBe(signs);
-});
+])(
+  "an incident in a stall is sent as a digest only if it outlasts a silence: it %s the silence",
+  (_, end, signs) => {
+    const story = {
+      ...STREAM,
+      members: 1,
+      flushMs: 3_400,
+      rule: "for",
+      disturbance: "stall behind two proxies",
+      from: 67,
+      to: 167,
+      muting: "past silence",
+      bad: [[50, end]],
+      lastBad: end,
+    };
+    expect(
+      outcomeOf(story)
+        .messages.digest.map(({ sign }) => sign)
+        .join(""),
+    ).toBe(signs);
+  },
+);
 
 test.each([
   ["ends right after its repair", 185, 1],
@@ -356,7 +359,7 @@ test("resent rows that look like a change reach only receivers without a delay",
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
 });
 
-test("a repair that takes a minute holds a recovery only until the gap has left the window", () => {
+test("a catch-up that takes a minute delays a recovery only until the gap has left the window", () => {
   const story = { ...SQL, members: 1, rule: "window", to: 127, user: "slow query", queryMs: 2_400 };
   const { chat } = outcomeOf({ ...story, from: 67, bad: [[30, 65]], lastBad: 200 }).messages;
   expect(chat).toEqual([
@@ -370,7 +373,7 @@ test.each([
   ["failed source", "growth of a counter"],
   ["failed source", "average window"],
 ])(
-  "after a %s, the false alert of an unrepaired %s reaches no delayed receiver",
+  'after a %s, a false alert from the incomplete data of the rule "%s" reaches no receiver with a delay',
   (disturbance, rule) => {
     const story = { ...SQL, members: 1, disturbance, rule, user: "slow query", queryMs: 1_500 };
     const { after, chat, digest, rota, route } = outcomeOf({
@@ -382,7 +385,7 @@ test.each([
   },
 );
 
-test("an incident whose data ends inside a silence is not sent, although punctual data lags", () => {
+test("an incident whose data ends during a silence is not sent, although lagging timely data would send it", () => {
   const story = {
     ...STREAM,
     members: 1,
@@ -407,7 +410,7 @@ test.each(
     ["ordinary", 2],
   ]),
 )(
-  "if group_wait runs out while all members stall, a route sends the user %p %i messages",
+  "if group_wait expires while all members stall, a route in the scenario %p sends %i messages",
   (user, count) => {
     const { rota, route } = outcomeOf({ ...storyOf(1_310_032, 3), user, bad: [[25, 90]] }).messages;
     expect([rota.length, route.length]).toEqual([2, count]);
@@ -431,10 +434,13 @@ test("a recovery waits for a host that has died in a stall, so a brief alert out
 test.each([
   ["table updated in place", 2],
   ["ordinary", 0],
-])("two spikes around an outage send the user %p %i messages despite .for()", (user, count) => {
-  const { actual, violations } = compare({ ...storyOf(1_400_951, 1), user });
-  expect([violations, actual.messages.chat.length]).toEqual([[], count]);
-});
+])(
+  "in the scenario %p, two spikes around an outage cause %i messages with .for()",
+  (user, count) => {
+    const { actual, violations } = compare({ ...storyOf(1_400_951, 1), user });
+    expect([violations, actual.messages.chat.length]).toEqual([[], count]);
+  },
+);
 
 test.each(
   repeats([
@@ -444,7 +450,7 @@ test.each(
     ["an inexact alert spans a restart", 1_440_051, 3, "grouped rota", "+-"],
     ["a member is down when a silence ends", 1_440_132, 3, "grouped rota", "+-"],
   ]),
-)("one more page is sent if %s", (_, seed, members, receiver, signs) => {
+)("late data may cause one extra page if %s", (_, seed, members, receiver, signs) => {
   const { actual, violations } = compare(storyOf(seed, members));
   expect([violations, actual.messages[receiver].map(({ sign }) => sign).join("")]).toEqual([
     [],

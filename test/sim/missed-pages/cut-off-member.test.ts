@@ -68,7 +68,7 @@ test("if no member can query a source, the health alert says that its rules are 
   ]);
 });
 
-test("members that come back later leave the gap to the one that is reading it", () => {
+test("members that reconnect later do not read a gap that another member is already reading", () => {
   const { chain, db } = afterOutage();
   db.pastQueryMs = 25_000;
   for (const member of [2, 1, 0]) {
@@ -92,7 +92,7 @@ test("another member takes over within seconds if the one that catches up is kil
   expect(sent(chain, "firing pay")).toHaveLength(1);
 });
 
-test("a brief outage above the limit pages, and counts as data of the rule", () => {
+test("a brief outage that exceeds the rule's limit pages, and the rule counts as having had data", () => {
   const chain = new Chain({ kind: "promql", members: 1, seed: 1, hasHealthRoute: true });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.fleet.hosts = [];

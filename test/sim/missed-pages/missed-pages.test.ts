@@ -30,14 +30,14 @@ const SAMPLE = [
 const OTHERS = PAIRS.filter((pair) => !SAMPLE.some((one) => Bun.deepEquals(one, pair)));
 
 test.each(repeats([...SAMPLE, ...OTHERS], SAMPLE.length))(
-  "one member with a %s rule does not stay silent when %s",
+  "on one member with a %s rule, somebody is notified when %s",
   (kind, name) => expect(play(planOf(kind, faultNamed(name), 1, SEED))).toEqual([]),
 );
 
 const DATA_PAIRS = PAIRS.filter(([kind, name]) => kind !== "posted" && faultNamed(name).change);
 
 test.each(repeats(DATA_PAIRS.toReversed(), 3))(
-  "a %s rule is not shown as working if from its start %s",
+  "a %s rule is not shown as working if, from its start, %s",
   (kind, name) =>
     expect(play({ ...planOf(kind, faultNamed(name), 1, SEED), isFromStart: true })).toEqual([]),
 );
@@ -50,7 +50,7 @@ const SEQUENCES = DATA_PAIRS.map(([kind, first], i) => {
 }).toReversed();
 
 test.each(repeats(SEQUENCES, 3))(
-  "a %s rule hides nothing when %s (from its start: %p), and then %s",
+  "with a %s rule, somebody is notified when %s (from its start: %p), and then %s",
   (kind, first, isFromStart, second) => {
     const plan = planOf(kind, faultNamed(second), 1, SEED);
     expect(play({ ...plan, earlier: faultNamed(first), isFromStart })).toEqual([]);
@@ -61,11 +61,11 @@ test.each(repeats(SEQUENCES, 3))(
 const ROTATED = FAULTS.map(({ kinds, name }, i) => [kinds[i % kinds.length], name] as const);
 
 test.each(repeats(ROTATED))(
-  "three members with a %s rule do not stay silent when %s",
+  "on three members with a %s rule, somebody is notified when %s",
   (kind, name) => expect(play(planOf(kind, faultNamed(name), 3, SEED))).toEqual([]),
 );
 
-test("the sample and the three members cover every kind of rule", () => {
+test("the sampled cases and the three-member cases each cover every kind of rule", () => {
   for (const cases of [SAMPLE, ROTATED])
     expect(new Set(cases.map(([kind]) => kind))).toEqual(new Set(KINDS));
 });
@@ -87,7 +87,7 @@ test.each(
     ] as const,
     2,
   ),
-)("with %j off, a %s rule is caught staying silent when %s", (key, kind, name) => {
+)("with %j off, the test detects that a %s rule notifies nobody when %s", (key, kind, name) => {
   const plan = { ...planOf(kind, faultNamed(name), 1, SEED), settings: `${key} = false` };
   expect(play(plan)).toEqual([expect.stringMatching(/^nobody has noticed in time/)]);
 });

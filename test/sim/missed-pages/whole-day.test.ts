@@ -39,7 +39,7 @@ const summaries = ({ story }) => story.filter((line) => /firing .*Daily summary/
 const ENDED = "rule had a critical alert that has ended:";
 
 test.each(repeats([1, 3]))(
-  "with %d members, an alert that ends in a null receiver is in one summary, despite a kill",
+  "with %d members, an alert that is routed to a null receiver appears in one daily summary, despite a kill",
   (members) => {
     const chain = start(members);
     chain.route('receiver: "null"');
@@ -68,7 +68,7 @@ const inhibit = (source) => (chain) => {
 test.each([
   ["a forgotten silence", (chain) => silence(chain, 720), "muted by silence"],
   ["an alert that reached nobody", inhibit("Watchdog"), "inhibited by"],
-])("an alert that ends under %s is reported", (_, mute, why) => {
+])("the daily summary lists an alert that resolved while it was muted by %s", (_, mute, why) => {
   const chain = start();
   mute(chain);
   incident(chain);
@@ -94,7 +94,7 @@ function inhibitedByScript(members, routeOfCause) {
 const SUPPRESSED = [expect.stringContaining(`${ENDED} inhibited by cause, which reached nobody`)];
 
 test.each(repeats([1, 3]))(
-  "with %d members, an alert that .inhibit() suppresses for a cause that reached nobody is reported",
+  "with %d members, the daily summary lists an alert that .inhibit() suppressed if its cause notified nobody",
   (members) => {
     const { chain, paged } = inhibitedByScript(members, '"null"');
     incident(chain);
@@ -103,7 +103,7 @@ test.each(repeats([1, 3]))(
   },
 );
 
-test("a suppressed alert is reported if it ends together with its cause, after a restart", () => {
+test("the daily summary lists a suppressed alert that resolves together with its cause after a restart", () => {
   const { chain, cause } = inhibitedByScript(1, '"null"');
   chain.fleet.hasIncident = true;
   chain.run(1);
@@ -114,19 +114,19 @@ test("a suppressed alert is reported if it ends together with its cause, after a
   expect(summaries(chain)).toEqual(SUPPRESSED);
 });
 
-test("a suppressed alert is left out if its cause reached somebody", () => {
+test("the daily summary omits a suppressed alert if its cause notified somebody", () => {
   const { chain, paged } = inhibitedByScript(1, "pager");
   incident(chain);
   expect(paged()).toEqual(["cause"]);
 });
 
-test("a suppressed alert is left out if it pages after its cause has ended", () => {
+test("the daily summary omits a suppressed alert that pages after its cause has resolved", () => {
   const { chain, cause, paged } = inhibitedByScript(1, '"null"');
   incident(chain, () => Object.assign(cause, { isFiring: false }));
   expect(paged()).toEqual(["rule"]);
 });
 
-test("an alert that paged, was silenced and returns under that silence is reported", () => {
+test("the daily summary lists an alert that paged, was silenced, and fires again during that silence", () => {
   const chain = start();
   incident(chain, () => silence(chain, 720));
   expect(summaries(chain)).toEqual([]);
@@ -134,7 +134,7 @@ test("an alert that paged, was silenced and returns under that silence is report
   expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} muted by silence`)]);
 });
 
-test("an alert that paged and was silenced is left out, although its sender's clock is ahead", () => {
+test("the daily summary omits an alert that paged and was silenced, although its sender's clock is ahead", () => {
   const chain = start();
   const lines = chain.fleet.lines.bind(chain.fleet);
   chain.fleet.lines = (nowMs) => lines(nowMs + 90_000);
@@ -142,7 +142,7 @@ test("an alert that paged and was silenced is left out, although its sender's cl
   expect([chain.pages.size, summaries(chain)]).toEqual([1, []]);
 });
 
-test("two alerts of a rule that end for different reasons are both reported", () => {
+test("the daily summary lists two alerts of a rule that notified nobody for different reasons", () => {
   const chain = start();
   chain.route('receiver: "null"');
   incident(chain);
@@ -154,7 +154,7 @@ test("two alerts of a rule that end for different reasons are both reported", ()
   expect(summaries(chain).join()).toMatch(/notifies nobody.*muted by silence/s);
 });
 
-test("a critical alert that drops to a warning is reported", () => {
+test("the daily summary lists a critical alert that drops to a warning", () => {
   const chain = start();
   chain.route('receiver: "null"');
   chain.edit({ script: `${RULES.stream.rule}.warn(lambda: TRUE)` });
@@ -168,14 +168,17 @@ test.each([
   ["a time interval", (chain) => chain.route("receiver: pager, mute_time_intervals: [always]")],
   ["a route that opts out", (chain) => chain.route('receiver: "null", daily_summary: false')],
   ["a silence that followed its page", () => {}, (chain) => silence(chain, 720)],
-])("an alert that ends under %s is left out", (_, mute, later = () => {}) => {
-  const chain = start();
-  mute(chain);
-  incident(chain, () => later(chain));
-  expect(summaries(chain)).toEqual([]);
-});
+])(
+  "the daily summary omits an alert that resolved while it was muted by %s",
+  (_, mute, later = () => {}) => {
+    const chain = start();
+    mute(chain);
+    incident(chain, () => later(chain));
+    expect(summaries(chain)).toEqual([]);
+  },
+);
 
-test("an alert that has fired for less than a day is listed only beside one that has ended", () => {
+test("the daily summary lists an alert that has fired for less than a day only together with a resolved one", () => {
   const chain = start();
   chain.route('receiver: "null"');
   chain.postOnce({ alertname: "Young", severity: "critical" });
@@ -185,7 +188,7 @@ test("an alert that has fired for less than a day is listed only beside one that
   expect(summaries(chain)).toEqual([expect.stringMatching(/Young has 1 critical .*; rule had/)]);
 });
 
-test("without summarize-whole-day, an alert that has ended is left out", () => {
+test("without summarize-whole-day, the daily summary omits a resolved alert", () => {
   const chain = start(1, { settings: "summarize-whole-day = false" });
   chain.route('receiver: "null"');
   incident(chain);
@@ -240,7 +243,7 @@ test.each(repeats([1, 3]))(
 );
 
 test.each(repeats([1, 3]))(
-  "with %d members, a sender that is rejected later is announced once, despite kills",
+  "with %d members, a newly rejected sender is reported once, despite kills",
   (members) => {
     const chain = start(members, { kind: "posted" });
     const reject = (minutes, ...senders) => {

@@ -55,7 +55,7 @@ const EDITS = [
 
 describe.each(repeats([1, 3]))("with %i members", (members) => {
   test.each(EDITS)(
-    "a receiver that gets %s keeps the waits that have passed",
+    "a receiver that is edited to have %s does not restart the waits that have passed",
     (_, config, later) => {
       const site = start(members);
       site.at(60 + 90).load(routes(config));
@@ -63,15 +63,18 @@ describe.each(repeats([1, 3]))("with %i members", (members) => {
     },
   );
 
-  test.each(repeats(EDITS))("a restart after it gets %s delays nobody", (_, config, later) => {
-    const site = start(members);
-    site.at(60 + 80).load(routes(config));
-    const sender = site.at(60 + 90).sim.members[site.sender()];
-    sender.crash(false);
-    site.at(60 + 95);
-    sender.start();
-    expect(pagesOf(site)).toEqual(["0 anna", "60 ben", ...later]);
-  });
+  test.each(repeats(EDITS))(
+    "a restart after a receiver is edited to have %s delays no page",
+    (_, config, later) => {
+      const site = start(members);
+      site.at(60 + 80).load(routes(config));
+      const sender = site.at(60 + 90).sim.members[site.sender()];
+      sender.crash(false);
+      site.at(60 + 95);
+      sender.start();
+      expect(pagesOf(site)).toEqual(["0 anna", "60 ben", ...later]);
+    },
+  );
 
   test.each(["repeat: 50s", "group: true"])(
     "reminders with %s do not delay the new steps",
@@ -86,19 +89,19 @@ describe.each(repeats([1, 3]))("with %i members", (members) => {
     },
   );
 
-  test("a fallback that is added after its time is notified at once", () => {
+  test("a fallback that is added after it would have been due is notified at once", () => {
     const site = start(members);
     site.at(60 + 200).load(routes(`${SHORT}, otherwise: new/webhook-0`));
     expect(pagesOf(site)).toEqual(["0 anna", "60 ben", "120 old", "200 new"]);
   });
 
-  test("a person who is added to the rota is paged in their turn", () => {
+  test("a person who is added to the rota is paged when their step is due", () => {
     const site = start(members);
     site.at(60 + 90).rota(["anna", "ben", "chris"]);
     expect(pagesOf(site)).toEqual(["0 anna", "60 ben", "120 chris", "180 old"]);
   });
 
-  test("a person whom a silence has delayed keeps the time to respond in the new steps", () => {
+  test("a person whose page a silence delayed keeps their full time to respond after the steps are edited", () => {
     const site = start(members);
     const silence = site.at(60 + 30).silence([{ name: "alertname", value: "Down" }]);
     site.at(60 + 200).expire(silence);

@@ -66,9 +66,12 @@ test.each([
   [1, true],
   [3, false],
   [3, true],
-])("with %i members and group: %p, everybody is paged once in each turn", (members, group) => {
-  expectOnTime(pagesOf(start(members, group)), 3, 0);
-});
+])(
+  "with %i members and group: %p, everybody is paged once at each of their steps",
+  (members, group) => {
+    expectOnTime(pagesOf(start(members, group)), 3, 0);
+  },
+);
 
 /** Just before, during and after each page, and between the pages. */
 const MOMENTS = [0, 30, 60, 120, 150, 180, 240, 270, 300, 360].flatMap((due) =>
@@ -80,14 +83,17 @@ const FAILURES = [
   ...MOMENTS.flatMap((second) => [false, true].map((group) => [second, group])),
 ];
 
-test.each(repeats(FAILURES))("the sender crashes after %p s, with group: %p", (second, group) => {
-  const site = start(3, group, Math.round(second * 100));
-  site.at(60 + second).sim.members[site.sender()].crash(false);
-  expectOnTime(pagesOf(site), FAILOVER_S, 1);
-});
+test.each(repeats(FAILURES))(
+  "every page is on time if the sender crashes after %p s, with group: %p",
+  (second, group) => {
+    const site = start(3, group, Math.round(second * 100));
+    site.at(60 + second).sim.members[site.sender()].crash(false);
+    expectOnTime(pagesOf(site), FAILOVER_S, 1);
+  },
+);
 
 test.each(repeats([125, 5, 45, 65, 185, 245]))(
-  "the sender is down for a whole loop from %i s, and sends again afterwards",
+  "every page is on time if the sender is down for a whole loop from second %i, and then returns",
   (second) => {
     const site = start(3, false, second);
     const sender = site.at(60 + second).sim.members[site.sender()];
@@ -99,7 +105,7 @@ test.each(repeats([125, 5, 45, 65, 185, 245]))(
 );
 
 test.each(repeats([130, 10, 70, 250]))(
-  "a single server that restarts after %i s continues",
+  "a single server that restarts after %i s continues the escalation on time",
   (second) => {
     const site = start(1, false);
     const [server] = site.at(60 + second).sim.members;

@@ -29,7 +29,7 @@ function expectStream(crew: Crew): void {
 }
 
 describe.each(SEEDS)("seed %i: while a handler is busy", (seed) => {
-  test("an event that all owners are refused for good costs the others nothing", () => {
+  test("an event that the receiver always rejects does not delay other events", () => {
     const crew = busy(seed, {
       judge: ({ id }) => (id === "bad" ? { kind: "rejects" } : undefined),
     });
@@ -65,7 +65,7 @@ describe.each(SEEDS)("seed %i: while a handler is busy", (seed) => {
     expectStream(crew);
   });
 
-  test("a slow request of an owner that leaves holds up no other event, and is not made twice", () => {
+  test("a slow request of a leaving owner delays no other event, and is not repeated", () => {
     const crew: Crew = busy(seed, {
       judge: ({ id }) => (id === "slow" ? { kind: "slow", ms: 5_000 } : undefined),
     });

@@ -16,12 +16,12 @@ const WAYS = [
   [2, 1],
 ] as const;
 
-describe.each(CUTS_MS)("a cut of %i ms", (cutMs) => {
+describe.each(CUTS_MS)("a one-way network cut of %i ms", (cutMs) => {
   test.each(WAYS)("from owner %i to owner %i: each alert is sent once", (from, to) => {
     expectEachOnce(cutMs, from, to, 3);
   });
 
-  test("between the two owners, which a third member watches: each alert is sent once", () => {
+  test("between the only two owners of three members: each alert is sent once", () => {
     expectEachOnce(cutMs, 0, 1, 2);
   });
 });

@@ -33,7 +33,7 @@ test("members that all raise an event, in any order, exchange few copies of it",
   expect(crew.total("key_sent")).toBeGreaterThan(EVENTS);
 });
 
-test("members that raise an event at the same time send it at once, with fewer copies than owners", () => {
+test("an event that all members raise at once is sent promptly, with fewer copies than there are owners", () => {
   const { crew } = started();
   raiseAll(crew, crew.members);
   crew.run(30_000);

@@ -22,23 +22,26 @@ function started(members: number, redundancy = 0): { crew: Crew; others: number[
   return { crew, others: crew.members.filter((index) => index !== first) };
 }
 
-describe("members that all raise the same", () => {
-  test.each(repeats([2, 3]))("%i: copies of all but the first owner stay at home", (members) => {
-    const { crew } = started(members);
-    const first = crew.ranking()[0] ?? 0;
-    stream(crew, "id", 100, 200, crew.members);
-    crew.run(30_000);
-    expect(crew.sends.length).toBe(200);
-    for (const delay of delays(crew.sends)) expect(delay).toBeLessThan(SOON_MS);
-    expect(crew.total("first_owner_missed")).toBe(0);
-    expect(crew.total("events_held")).toBe(0);
-    // The others send copies to the first owner only until it has informed them.
-    const copies =
-      crew.counter(first, "duplicate_pending") + crew.counter(first, "duplicate_settled");
-    expect(copies).toBeLessThan(5 * members);
-  });
+describe("members that all raise the same events", () => {
+  test.each(repeats([2, 3]))(
+    "with %i members, only the first owner forwards its copies",
+    (members) => {
+      const { crew } = started(members);
+      const first = crew.ranking()[0] ?? 0;
+      stream(crew, "id", 100, 200, crew.members);
+      crew.run(30_000);
+      expect(crew.sends.length).toBe(200);
+      for (const delay of delays(crew.sends)) expect(delay).toBeLessThan(SOON_MS);
+      expect(crew.total("first_owner_missed")).toBe(0);
+      expect(crew.total("events_held")).toBe(0);
+      // The others send copies to the first owner only until it has informed them.
+      const copies =
+        crew.counter(first, "duplicate_pending") + crew.counter(first, "duplicate_settled");
+      expect(copies).toBeLessThan(5 * members);
+    },
+  );
 
-  test("owners that the first has not informed are informed when it dies", () => {
+  test("no event is lost if the first owner dies before it has forwarded its copies", () => {
     const { crew, others } = started(3);
     const first = crew.ranking()[0] ?? 0;
     stream(crew, "id", 100, 100, crew.members);
@@ -50,8 +53,8 @@ describe("members that all raise the same", () => {
   });
 });
 
-describe("a first owner that stops raising them", () => {
-  test("is waited for once in a while at most, and not for long", () => {
+describe("a first owner that stops raising the shared events", () => {
+  test("delays only a few events, and only briefly", () => {
     const { crew, others } = started(3);
     stream(crew, "both", 100, 50, crew.members);
     stream(crew, "others", 2100, 100, others);
@@ -74,7 +77,7 @@ describe("a first owner that stops raising them", () => {
     expect(crew.sends.filter(({ id }) => id === "a").map(({ time }) => time)).toEqual(times);
   });
 
-  test("is relied on again after so many in a row", () => {
+  test("is trusted to forward events again after it has raised enough of them in a row", () => {
     const { crew, others } = started(3);
     stream(crew, "both", 100, 10, crew.members);
     stream(crew, "others", 1100, 10, others);
@@ -89,7 +92,7 @@ describe("a first owner that stops raising them", () => {
   });
 });
 
-test("a member that leaves sends what it kept back", () => {
+test("a leaving member forwards the events that it had withheld", () => {
   const { crew, others } = started(3);
   const [one = 0, other = 0] = others;
   stream(crew, "both", 100, 10, crew.members);
@@ -100,7 +103,7 @@ test("a member that leaves sends what it kept back", () => {
   expect(crew.counter(other, "events_held")).toBe(0);
 });
 
-test("with one owner per topic there is nothing to wait for", () => {
+test("with one owner per topic, no member waits for the first owner to forward an event", () => {
   const { crew } = started(3, 1);
   stream(crew, "id", 100, 50, crew.members);
   crew.run(30_000);
@@ -108,7 +111,7 @@ test("with one owner per topic there is nothing to wait for", () => {
   expect(crew.total("left_to_first_owner")).toBe(0);
 });
 
-test("word is passed on once when owners changed since the event, also while more of the event is open", () => {
+test("a settled message is forwarded once after the owners change, even while another handler's send is pending", () => {
   const EVENTS = 20;
   const crew = new Crew({
     seed: 7,

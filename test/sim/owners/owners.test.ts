@@ -20,7 +20,7 @@ describe("without faults", () => {
     [5, 2, 2],
     [5, 3, 1],
   ])(
-    "%i members, redundancy %i, %i producers: each event is told once by the first owner, soon",
+    "%i members, redundancy %i, %i producers: the first owner sends each event once and promptly",
     (members, redundancy, producers) => {
       for (const seed of SEEDS) {
         const topics = ["a", "b", "c"];
@@ -69,7 +69,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("killed in the middle of a stream: nothing is lost, only what was in flight comes twice", () => {
+  test("if the first owner is killed during a stream, nothing is lost and only requests in flight are duplicated", () => {
     const crew = new Crew({ seed, members: 3, redundancy: 2 + (seed % 2) });
     const [first = 0] = crew.ranking();
     for (let i = 0; i < 100; i++) crew.raise({ id: `id${i}` }, 100 + i * 10);
@@ -86,7 +86,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("both owners die, a producer that is none lives: it or the stand-in sends", () => {
+  test("if both owners die, a surviving producer or a stand-in sends the events", () => {
     const crew = new Crew({ seed, members: 4, redundancy: 2 });
     const [a = 0, b = 0, c = 0] = crew.ranking();
     crew.at(105, () => {
@@ -99,7 +99,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("alone: what was published and not sent survives a kill", () => {
+  test("on a standalone member, unsent events survive a kill", () => {
     const crew = new Crew({ seed, members: 1, endpointMs: 1000 });
     for (let i = 0; i < 20; i++) crew.raise({ id: `id${i}` }, 10 + i);
     crew.at(300, () => crew.kill(0));
@@ -109,7 +109,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("an endpoint that rejects the first owner is notified by the next at once", () => {
+  test("if an endpoint refuses the first owner, the next owner sends at once", () => {
     const crew: Crew = new Crew({
       seed,
       members: 3,
@@ -134,7 +134,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("of two owners with an event in their queues the earlier one sends it", () => {
+  test("if two owners have queued the same event, only one of them sends it", () => {
     const crew = new Crew({ seed, members: 2, delayMs: 2000, endpointMs: 400, atOnce: 1 });
     const [first = 0] = crew.ranking();
     for (let i = 0; i < 20; i++) crew.raise({ id: `id${i}` }, 100 + i);
@@ -149,7 +149,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
   });
 });
 
-describe.each(SEEDS)("seed %i: silence", (seed) => {
+describe.each(SEEDS)("seed %i: unresponsive members", (seed) => {
   test.each(repeats([500, 5000, 8000]))(
     "a cut of %i ms produces no duplicate and no loss",
     (length) => {
@@ -190,7 +190,7 @@ describe.each(SEEDS)("seed %i: silence", (seed) => {
   );
 });
 
-describe.each(SEEDS)("seed %i: members that come and go under load", (seed) => {
+describe.each(SEEDS)("seed %i: membership changes under load", (seed) => {
   test("a member is added: no loss, no duplicate", () => {
     const crew = new Crew({ seed, members: 4, inside: 3, redundancy: seed % 3 });
     for (let i = 0; i < 200; i++) crew.raise({ id: `id${i}` }, 100 + i * 20, [0, 1, 2]);

@@ -48,7 +48,7 @@ describe("batch tasks on unaligned schedules", () => {
     }
   });
 
-  test("an event that only another member sees is sent after the wait, and that member leads from then on", () => {
+  test("an event that only a non-lead producer raises is sent after the wait, and that producer becomes the lead", () => {
     const crew = cluster(1);
     const [lead, other] = roles(crew);
     say(crew, lead, 8000, 3);
@@ -64,7 +64,7 @@ describe("batch tasks on unaligned schedules", () => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("a lead that dies is not waited for", () => {
+  test("an event does not wait for a lead producer that has died", () => {
     for (const seed of seeds(1, 10)) {
       const crew = cluster(seed);
       const [owner, second, lead] = roles(crew);
@@ -82,7 +82,7 @@ describe("batch tasks on unaligned schedules", () => {
     }
   });
 
-  test("the first owner dies while it holds an event: the next one sends it", () => {
+  test("if the first owner dies while it delays an event, the next owner sends it", () => {
     const crew = cluster(3);
     const [owner, second, third] = roles(crew);
     say(crew, second, 8000, 3);
@@ -97,7 +97,7 @@ describe("batch tasks on unaligned schedules", () => {
 });
 
 describe("repeats of one level", () => {
-  test("counted from different starts, they are sent once per interval", () => {
+  test("are sent once per interval, even if producers count the interval from different starts", () => {
     const crew = cluster(2);
     const [lead, other] = roles(crew);
     for (let i = 0; i < 10; i++) {
@@ -113,7 +113,7 @@ describe("repeats of one level", () => {
 });
 
 describe("producers that agree", () => {
-  test("are never waited for, however far apart they are and however often one misses an event", () => {
+  test("cause no delay, whatever their lag and however often one misses an event", () => {
     for (const seed of seeds(1, 15)) {
       const crew = cluster(seed, seed % 3);
       const changes: readonly Level[] = [2, 3, 1, 0];
@@ -135,7 +135,7 @@ describe("producers that agree", () => {
     }
   });
 
-  test("are not waited for at every point either, when a member starts anew", () => {
+  test("cause no lasting delay when a member restarts", () => {
     for (const seed of seeds(1, 20)) {
       const crew = cluster(seed);
       const [, second] = roles(crew);
@@ -156,7 +156,7 @@ describe("producers that agree", () => {
   });
 });
 
-test("an event that was dropped when another member raised it is sent when the lead raises it after a change", () => {
+test("an event that was dropped as another producer's duplicate is sent when the lead producer raises it after a change", () => {
   for (const seed of seeds(1, 10)) {
     const crew = cluster(seed, 1);
     const [, lead, other] = roles(crew);

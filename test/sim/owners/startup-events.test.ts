@@ -14,7 +14,7 @@ function withRestartedFirstOwner() {
   return { crew, first, others };
 }
 
-test("its event waits for the earlier ones of members that lag behind", () => {
+test("a restarted first owner's event waits for earlier events of lagging members", () => {
   const { crew, first, others } = withRestartedFirstOwner();
   const lagging = (level, time) => {
     crew.at(time + 300, () => {
@@ -30,7 +30,7 @@ test("its event waits for the earlier ones of members that lag behind", () => {
   expect(crew.sends.at(-1).at - RAISED_MS).toBeLessThan(500);
 });
 
-test("an event that no other member raises is delayed once", () => {
+test("after a restart, only the first event that no other member raises is delayed", () => {
   const { crew, first } = withRestartedFirstOwner();
   crew.raise({ id: "a" }, RAISED_MS, [first]);
   crew.raise({ id: "b" }, RAISED_MS + STARTUP_WAIT_MS + 100, [first]);
@@ -46,7 +46,7 @@ test("a first event long after the start is not delayed", () => {
   expect(crew.sends.length).toBe(1);
 });
 
-test.each(["kill", "leave"])("a delayed event survives a %s", (how) => {
+test.each(["kill", "leave"])("an event that is delayed after a restart survives a %s", (how) => {
   const { crew, first } = withRestartedFirstOwner();
   crew.raise({ id: "a" }, RAISED_MS, [first]);
   crew.at(RAISED_MS + 500, () => crew[how](first));
@@ -55,7 +55,7 @@ test.each(["kill", "leave"])("a delayed event survives a %s", (how) => {
   expect(crew.sends.map(({ id }) => id)).toEqual(["a"]);
 });
 
-test("a delayed event is sent if its task stops", () => {
+test("an event that is delayed after a restart is sent if its task stops", () => {
   const topic = "main:cpu:alert2";
   const { crew, first } = withRestartedFirstOwner();
   for (const member of crew.members) crew.openTask(member, topic);

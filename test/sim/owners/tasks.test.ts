@@ -129,7 +129,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("reloading with other handlers on one member after the other loses nothing", () => {
+  test("a rolling reload with different handlers loses no alert", () => {
     const crew = running({ seed, members: 3 });
     for (let i = 0; i < 200; i++) raise(crew, `id${i}`, 2100 + i * 20);
     for (const index of crew.members) {

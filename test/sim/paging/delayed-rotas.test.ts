@@ -57,7 +57,7 @@ test.each([
     8,
     ["anna 0"],
   ],
-])("an acknowledged alert that returns %s", async (_, rotas, user, minutes, expected) => {
+])("an acknowledged alert that fires again %s", async (_, rotas, user, minutes, expected) => {
   for (const group of [true, false]) {
     const configs = rotas.map((one) => ({ ...one, group }));
     expect(await pagesAfterReturn(configs, user, minutes)).toEqual(expected);

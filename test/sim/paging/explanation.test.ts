@@ -74,7 +74,7 @@ test.each([
   ],
   ["", "critical", "chat was notified."],
 ])(
-  "with the routes %s, a %s alert has one explanation before and after it resolves",
+  "with the routes %s, a %s alert has the same explanation before and after it resolves",
   async (routes, severity, text) => {
     using site = await start(routes);
     expect([await post(site, severity), await post(site, severity, "resolved")]).toEqual([
@@ -84,7 +84,7 @@ test.each([
   },
 );
 
-test("a contact method for other severities is named", async () => {
+test("the explanation names a contact method that is not used for the alert's severity", async () => {
   using site = await start("{receiver: pager}", ["CRITICAL"]);
   const text =
     "Anna was not notified via ntfy, because this contact method is not used for this severity.";
@@ -95,20 +95,20 @@ test("a contact method for other severities is named", async () => {
   expect(await post(site, "critical")).toBe("Anna was notified.");
 });
 
-test("a failure on the alert's own route comes before a route that it did not take", async () => {
+test("the explanation mentions a failure on the alert's route before a route that did not match", async () => {
   using site = await start(CRITICAL);
   site.broken.add("chat");
   expect(await post(site, "warning")).toMatch(/^chat was not notified.*the request failed/);
 });
 
-test("a resolved alert still says that nobody was on call", async () => {
+test("the explanation of a resolved alert still says that nobody was on call", async () => {
   using site = await start(CRITICAL);
   await site.request("oncall/swaps", { rota: "ops", nobody: true, user: "anna", duration: "1h" });
   expect(await post(site, "critical")).toEndWith("because they are not on call yet.");
   expect(await post(site, "critical", "resolved")).toContain("firing while nobody was on call");
 });
 
-test("a route that was corrected after the recovery is not taken for a brief alert", async () => {
+test("if a route is corrected after the recovery, the explanation says that the alert was not routed there", async () => {
   using site = await start(CRITICAL);
   await post(site, "warning");
   await post(site, "warning", "resolved");
@@ -123,7 +123,7 @@ test.each([
   ["silenced, but shorter than its delay", true, 0, "the alert resolved before it was sent.", 0],
   ["not silenced", false, 60, "were notified.", 2],
 ])(
-  "a handler with after explains an alert that was %s",
+  "the explanation is correct for a handler with `after` and an alert that was %s",
   async (_, isSilenced, more, text, count) => {
     using site = await start(CRITICAL);
     const handler = { id: "late", kind: "ntfy", after: "50s", options: { topic: "ben-0" } };
@@ -140,7 +140,7 @@ test.each([
   },
 );
 
-test("an alert that is shorter than group_wait has resolved before it was sent", async () => {
+test("the explanation of an alert that is shorter than group_wait says that it resolved before it was sent", async () => {
   using site = await start(CRITICAL.replace("pager", "pager, group_wait: 1m"));
   await post(site, "critical");
   expect(await post(site, "critical", "resolved")).toEndWith("resolved before it was sent.");
@@ -156,12 +156,12 @@ test.each([
   [": 0 crit, 500 silence, 900 reorder", /were notified\.$/],
   [": 0 crit, 20 ack, 30 inhibit, 100 handoff", /because anna has acknowledged/],
   [": 0 crit, 20 warn, 100 handoff", /not notified again, because its route needs severity/],
-])("the story %p ends with a true explanation", async (line, text) => {
+])("the story %p ends with a correct explanation", async (line, text) => {
   const { explanations } = await play(parseStory(line));
   for (const one of explanations.slice(-2)) expect(one.text).toMatch(text);
 });
 
-test("a pending alert says so", async () => {
+test("the explanation of a pending alert says that it is pending", async () => {
   using site = await start(CRITICAL);
   const script = `dbrp "db"."rp"\nstream|from().measurement('disk')|alert().id('full').crit(lambda: TRUE).for(5m)`;
   const task = { id: "disk", templateId: "", vars: {}, dbrps: [], script, status: "enabled" };

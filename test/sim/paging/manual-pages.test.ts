@@ -85,7 +85,7 @@ async function act(site, kind, event, group) {
 }
 
 test.each(repeats(seeds(40, 400), 15))(
-  "a manual page follows its turns with seed %i",
+  "a manual page escalates through its steps on time with seed %i",
   async (seed) => {
     const { actions, body, group, members, turns, wait } = caseOf(seed);
     using site = new Site({ ...TUTORIAL, members, owners: members });

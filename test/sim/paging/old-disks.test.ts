@@ -64,18 +64,21 @@ test.each(repeats([0, 1, 2]))(
   },
 );
 
-test.each(repeats([0, 1, 2]))("member %i repeats no recovery after four days", async (index) => {
-  using site = await siteOf();
-  const away = site.sim.members[index];
-  await post(site, "alpha");
-  away.crash(false);
-  await post(site, "alpha", "resolved");
-  await site.skipDays(4);
-  await pass(site, PURGE_S);
-  await site.start(away);
-  await pass(site, 400);
-  expect([received(site), firing(site)]).toEqual(["+alpha -alpha", ["", "", ""]]);
-});
+test.each(repeats([0, 1, 2]))(
+  "member %i does not repeat a recovery when it returns after four days",
+  async (index) => {
+    using site = await siteOf();
+    const away = site.sim.members[index];
+    await post(site, "alpha");
+    away.crash(false);
+    await post(site, "alpha", "resolved");
+    await site.skipDays(4);
+    await pass(site, PURGE_S);
+    await site.start(away);
+    await pass(site, 400);
+    expect([received(site), firing(site)]).toEqual(["+alpha -alpha", ["", "", ""]]);
+  },
+);
 
 test("members that were all off for a week, and return one by one, keep their alerts", async () => {
   using site = await siteOf();
@@ -138,7 +141,7 @@ stream|from().measurement('disk').groupBy('host')
 });
 
 test.each(["is new", "was restored too"])(
-  "a restored member keeps its alert if the member that stayed %s",
+  "a member restored from an old disk keeps its alert if the other member %s",
   async (kind) => {
     using site = await siteOf(2);
     const [restored, other] = site.sim.members;

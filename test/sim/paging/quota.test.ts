@@ -38,20 +38,24 @@ describe.each([
   { members: 1, group: false },
   { members: 3, group: true },
 ])("with %j", (setup) => {
-  test.each([0, 3_000])("a used-up quota is skipped (Retry-After: %i)", async (retryAfter) => {
-    using site = await siteWith(setup);
-    for (const who of ["anna", "ben"]) site.overQuota.set(who, retryAfter);
-    await post(site, "alpha");
-    await site.until(55);
-    expect(paged(site)).toEqual([]);
-    await site.until(75);
-    const [{ id, topic }] = (await site.get("alerts/events?min-level=WARNING")).events;
-    const path = `alerts/topics/${topic}/events/${encodeURIComponent(id)}/trace`;
-    if (setup.members === 1) expect((await site.get(path)).explanation).toContain("limit reached");
-    // Ben gets a minute too.
-    await site.until(135);
-    expect(paged(site)).toEqual(["hook"]);
-  });
+  test.each([0, 3_000])(
+    "a contact method whose quota is exhausted is skipped (Retry-After: %i)",
+    async (retryAfter) => {
+      using site = await siteWith(setup);
+      for (const who of ["anna", "ben"]) site.overQuota.set(who, retryAfter);
+      await post(site, "alpha");
+      await site.until(55);
+      expect(paged(site)).toEqual([]);
+      await site.until(75);
+      const [{ id, topic }] = (await site.get("alerts/events?min-level=WARNING")).events;
+      const path = `alerts/topics/${topic}/events/${encodeURIComponent(id)}/trace`;
+      if (setup.members === 1)
+        expect((await site.get(path)).explanation).toContain("limit reached");
+      // Ben gets a minute too.
+      await site.until(135);
+      expect(paged(site)).toEqual(["hook"]);
+    },
+  );
 
   test("throttling that ends within a minute wakes only the person on call", async () => {
     using site = await siteWith(setup);

@@ -41,17 +41,14 @@ async function write(site, second, used) {
 test.each([
   [97, 2],
   [92, 1],
-])(
-  "a handler for values above 95 gets a relapse at %i, and sends %i pages",
-  async (used, pages) => {
-    using site = await start(1, '("used" > 95.0)');
-    await write(site, 0, 97);
-    await write(site, 20, 85);
-    await write(site, 400, used);
-    await site.until(700);
-    expect(site.messages.length).toBe(pages);
-  },
-);
+])("with a match for values above 95, a relapse to %i results in %i pages", async (used, pages) => {
+  using site = await start(1, '("used" > 95.0)');
+  await write(site, 0, 97);
+  await write(site, 20, 85);
+  await write(site, 400, used);
+  await site.until(700);
+  expect(site.messages.length).toBe(pages);
+});
 
 test.each([
   [80, 1],

@@ -163,7 +163,7 @@ test("the silence mutes the next host and no other site, and a later relapse pag
   expect(pagesAbout(site, "web2")).toBe(1);
 });
 
-test("the count begins only after an alert has matched, which a restart does not forget", async () => {
+test("the countdown starts only after an alert has matched, and the match is remembered across a restart", async () => {
   using site = await openSite(1);
   const id = await silence(site);
   await site.until(3 * QUIET);
@@ -192,7 +192,7 @@ test("a member without a majority keeps the silence", async () => {
   expect(statuses(site, id)).toEqual(["active"]);
 });
 
-test("the silence is an ordinary one while a member cannot report its alerts", async () => {
+test("the silence lasts until its fixed end while a member cannot report its alerts", async () => {
   using site = await openSite(3);
   await post(site, "web1", true);
   const id = await silence(site, { duration: "20m" });

@@ -84,7 +84,7 @@ test("a survivor reports missing jobs, data and members to a local receiver afte
   expect(reported(site, true, survivor)).toEqual(ABSENCES);
 });
 
-test("a survivor's absences reach the remote receivers once only those are back", async () => {
+test("a survivor's absence alerts reach the remote receivers once they are reachable, even without its peers", async () => {
   using site = await siteWith(2);
   const survivor = loseOthers(site);
   await site.until(400);
@@ -93,7 +93,7 @@ test("a survivor's absences reach the remote receivers once only those are back"
   expect(reported(site, false, survivor)).toEqual(ABSENCES);
 });
 
-test("absences that remain are sent within a minute after the other member is back", async () => {
+test("absence alerts that still apply are sent within a minute after the other member returns", async () => {
   using site = await siteWith(2);
   const survivor = loseOthers(site);
   await site.until(400);
@@ -127,9 +127,9 @@ describe.each([
   [2, true],
   [2, false],
   [3, true],
-])("of %i members, with group: %p", (members, group) => {
+])("with %i members and group: %p", (members, group) => {
   test.each(repeats([2, 1, 3, 6]))(
-    "one that was only offline pages nobody for what it has missed (order %i)",
+    "a member that was only offline pages nobody about the data that it missed (order %i)",
     async (seed) => {
       using site = await siteWith(members, group);
       const away = site.impair("cut", "prometheus", seed % 2);

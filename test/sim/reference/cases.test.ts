@@ -79,7 +79,7 @@ describe("task state", () => {
     },
   );
 
-  test("a member that never caught up does not replace the state of one that then misses a little", () => {
+  test("a member that never caught up does not overwrite the state of a peer that briefly pauses", () => {
     const faults = [fault("kill", 1, 5, 30), fault("pause", 0, 30.2, 34)];
     expect(received(played(LASTING, { valueAt: badBetween(8, 60), faults }))).toEqual([
       "CRITICAL 18",
@@ -126,7 +126,7 @@ describe("task state", () => {
     expect(received(play.runUntil(75))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test("a restarted member continues the window of peers that keep losing other points", () => {
+  test("a restarted member continues the window of peers that each keep losing different points", () => {
     const plan = planOf(
       `${STREAM}|window().period(1h).every(7s)|count('v')|alert().crit(lambda: "count" >= 40)`,
       {
@@ -145,7 +145,7 @@ describe("task state", () => {
     expect(received(played(HOUR, { faults }))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test("a first peer recovers a point that its donor got only after the transfer", () => {
+  test("the first member to join recovers a point that its donor received only after the state transfer", () => {
     const faults = [fault("join", 1, 5, 20), fault("kill", 0, 60, 99)];
     const gets = (_member, host, second) => host !== "a" || second < 19 || second >= 30;
     const play = new Play(planOf(HOUR, { faults, gets })).runUntil(20.4);
@@ -155,7 +155,7 @@ describe("task state", () => {
     expect(received(play.runUntil(75))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test("a first peer counts a point once that its donor got before the join", () => {
+  test("the first member to join counts a point only once if its donor received it before the join", () => {
     const faults = [fault("join", 1, 5, 20), fault("kill", 0, 60, 99)];
     const gets = (_member, host, second) => host !== "a" || second < 19 || second >= 30;
     const play = new Play(planOf(HOUR, { faults, gets }));
@@ -203,7 +203,7 @@ describe("task state", () => {
     expect(received(play, "c")).toEqual(["CRITICAL 73", "OK 74"]);
   });
 
-  test("a task whose state cannot be copied yields, and says so", () => {
+  test("a member whose task state cannot be copied is overruled by its peer, and reports why", () => {
     const script = LASTING.replace("|stateDuration", "|httpPost('http://localhost')|stateDuration");
     const play = played(script, { valueAt: badBetween(8, 60), faults: [fault("kill", 1, 5, 30)] });
     expect(received(play)).toEqual(["CRITICAL 18", "OK 60"]);
@@ -267,7 +267,7 @@ describe("the cluster's level", () => {
     expect(received(play)).toEqual(["CRITICAL 46", "OK 66"]);
   });
 
-  test("the member of two whose clock has jumped does not resolve a rule's alert", () => {
+  test("of two members, the one whose clock has jumped does not resolve a rule's alert", () => {
     const script = "batch|queryProm('v > 0').every(2s).align()|alert().crit(lambda: TRUE)";
     const more = { valueAt: badBetween(4, 60), faults: [fault("clock", 0, 10, 40)] };
     expect(differences(planOf(script, more))).toEqual([]);
@@ -319,7 +319,7 @@ describe("deadman", () => {
     },
   );
 
-  test("a host that only another member hears is not reported after a restart", () => {
+  test("a host whose points reach only another member is not reported after a restart", () => {
     const gets = (member, host) => member === 0 || host !== "c";
     expect(played(DEADMAN, { gets, faults: [fault("kill", 1, 10, 15)] }).histories().size).toBe(0);
   });
@@ -368,7 +368,7 @@ test("only the member that stops getting data reports a silent input, until data
 });
 
 test.each(["restart", "kill"].flatMap((kind) => [1, 2].map((seed) => [kind, seed])))(
-  "a group's message is whole and on time after a %s changes its sender, seed %i",
+  "a group's message is complete and on time after a %s changes its sender, seed %i",
   (kind, seed) => {
     const play = played(THRESHOLD, {
       seed,
@@ -403,7 +403,7 @@ describe("the wait for other members", () => {
     };
   }
 
-  test("a threshold on points that arrive in order asks nobody", () => {
+  test("a threshold on points that arrive in order needs no check with other members", () => {
     const play = new Play(planOf(THRESHOLD, { valueAt: badBetween(10, 20) })).runUntil(5);
     let checks = 0;
     for (const member of [0, 1])
@@ -412,7 +412,7 @@ describe("the wait for other members", () => {
     expect(checks).toBe(0);
   });
 
-  test("a level that depends on state takes one round trip", () => {
+  test("a level that depends on task state is delayed by only one round trip", () => {
     expect(raise(COUNTED, [0, 1, 2]).delayMs()).toBeLessThan(20);
   });
 

@@ -39,7 +39,7 @@ function warningsOf(members: number, kind, failing: number[], atMs = 70_000) {
 
 const CRASH = { task: "sum", reason: expect.stringContaining("crashed") };
 
-test("a server that has crashed names each rule with state, and the time since its last save", () => {
+test("after a crash, a server warns about each stateful rule, with the period since its last snapshot", () => {
   expect(warningsOf(1, "kill", [0])).toEqual([{ ...CRASH, from: 64, to: 74 }]);
 });
 
@@ -47,7 +47,7 @@ test("a crash before the first periodic save is reported too", () => {
   expect(warningsOf(1, "power off", [0], 1_200)).toMatchObject([{ ...CRASH, to: 5 }]);
 });
 
-test("members that crash together report it", () => {
+test("members that crash together warn about the lost state", () => {
   expect(warningsOf(2, "kill", [0, 1])).toContainEqual({ ...CRASH, from: 64, to: 74 });
 });
 

@@ -70,15 +70,18 @@ describe.each([
       ["that is cut off", during(42, 58), outage(25, 75, "unplug")],
       ["twice", (second) => during(32, 41)(second) || during(53, 62)(second), outage(28, 70)],
     ]),
-  )("if its host visits a partition %s", (_name, isAway, faults) => {
+  )("if its host temporarily writes to a partition %s", (_name, isAway, faults) => {
     const { sent } = run(planOf(script, isAway, faults, highUntil(105)));
     expect(sent).toEqual([`CRITICAL ${firesAt}`, `OK ${resolvesAt}`]);
   });
 });
 
-test.each(repeats(seeds(2, 12), 0))("hosts visit it at random with seed %i", (seed) => {
-  expect(differences(visitsPlan(seed, 1))).toEqual([]);
-});
+test.each(repeats(seeds(2, 12), 0))(
+  "alerts match a single server's if hosts randomly write to a partition that is down, with seed %i",
+  (seed) => {
+    expect(differences(visitsPlan(seed, 1))).toEqual([]);
+  },
+);
 
 test("a gap that is longer than a minute resolves nothing", () => {
   const plan = planOf(SUM, during(22, 98), outage(15, 500), highUntil(120));
@@ -86,7 +89,7 @@ test("a gap that is longer than a minute resolves nothing", () => {
 });
 
 test.each([1, 2])(
-  "a removal of %i members long before the host returns resolves nothing",
+  "no alert is resolved if %i members are removed long before the host returns",
   (size) => {
     const faults = [1, 3]
       .slice(0, size)
@@ -101,13 +104,13 @@ test.each([1, 2])(
   },
 );
 
-describe("a restart of the host's own member during the visit resolves nothing, and is logged,", () => {
+describe("if a host's member restarts while the host writes elsewhere, no alert resolves and the gap is logged", () => {
   test.each([
-    ["if it ends before the host returns", 1, restart(46, 50), 1],
-    ["if it ends as the host returns", 1, restart(46, 58), 1],
+    ["when the restart ends before the host returns", 1, restart(46, 50), 1],
+    ["when the restart ends as the host returns", 1, restart(46, 58), 1],
     // The first line is for the gap that the member assumes after its start.
-    ["if it begins before the host leaves", 1, restart(40, 50), 2],
-    ["if another member has the state", 2, restart(46, 50), 2],
+    ["when the restart begins before the host leaves", 1, restart(40, 50), 2],
+    ["when another member has the state", 2, restart(46, 50), 2],
   ])("%s", (_name, size, fault, lines) => {
     const [failure] = outage(35, 500, "power off");
     const down = [1, 3].slice(0, size).map((member) => ({ ...failure, member }));
@@ -163,7 +166,7 @@ test("a moving average is not resolved by the values from before the gap", () =>
 test.each([
   ["", []],
   [", also if its first member restarts", [restart(46, 50)]],
-])("a host that goes on to a third partition keeps its alert%s", (_name, faults) => {
+])("a host that moves on to a third partition keeps its alert%s", (_name, faults) => {
   const homeAt = (second) => (second < 42 ? 0 : second < 58 ? 1 : 2);
   const plan = planOf(SUM, undefined, [...outage(35, 500), ...faults], highUntil(105), {
     members: 3,
@@ -198,7 +201,7 @@ test("a rule on single points logs the gap too, because it can miss an incident 
   expect(run(plan)).toMatchObject({ sent: ["CRITICAL 0", "OK 60"], warnings: [{ task: "rule" }] });
 });
 
-test("the points that wait for the partition do not complete a delay when it returns", () => {
+test("points that are buffered for a partition do not complete a .for() delay early when it returns", () => {
   const plan = planOf(`${STREAM}${above(1)}.for(60s)`, during(20, 36), outage(15, 62), () => 2);
   expect(run(plan).sent).toEqual(["CRITICAL 60"]);
 });

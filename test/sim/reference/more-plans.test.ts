@@ -11,23 +11,29 @@ test.each(seeds(1, 250))("five members alert like one server with seed %i", (see
   expect(differences(randomPlan(seed, 5))).toEqual([]);
 });
 
-test("state does not come from a member whose data has just stopped", () => {
+test("state is not copied from a member whose data has just stopped", () => {
   expect(differences(randomPlan(427, 5))).toEqual([]);
 });
 
-test.each(seeds(2, 100))("senders that retry and reorder change nothing with seed %i", (seed) => {
-  expect(differences(fleetPlan(seed, 2 + (seed % 2)))).toEqual([]);
-});
+test.each(seeds(2, 100))(
+  "senders that retry and reorder do not change the alerts with seed %i",
+  (seed) => {
+    expect(differences(fleetPlan(seed, 2 + (seed % 2)))).toEqual([]);
+  },
+);
 
-test.each(seeds(1, 100))("members that lag and restart change nothing with seed %i", (seed) => {
-  expect(differences(backlogPlan(seed, 2 + (seed % 2)))).toEqual([]);
-});
+test.each(seeds(1, 100))(
+  "members that lag and restart do not change the alerts with seed %i",
+  (seed) => {
+    expect(differences(backlogPlan(seed, 2 + (seed % 2)))).toEqual([]);
+  },
+);
 
 test("a member that copies state does not overrule the donor's held events", () => {
   expect(differences(randomPlan(35, 3))).toEqual([]);
 });
 
-test("one task's copied state does not hide that the input's other tasks have lost points", () => {
+test("copying one task's state does not hide that other tasks on the same input have lost points", () => {
   expect(differences(randomPlan(105, 3))).toEqual([]);
 });
 
@@ -40,12 +46,15 @@ function orderDifferences(name, seed) {
   return wrong;
 }
 
-test.each([5, 7, 14, 17, 18, 26, 32, 48])("clocks that step hide no level with seed %i", (seed) => {
-  expect(orderDifferences("clocks", seed)).toEqual([]);
-});
+test.each([5, 7, 14, 17, 18, 26, 32, 48])(
+  "no level is lost when clocks step, with seed %i",
+  (seed) => {
+    expect(orderDifferences("clocks", seed)).toEqual([]);
+  },
+);
 
 test.each([12, 14, 15, 18, 22, 44, 45, 64, 70, 93, 97])(
-  "overwrites hide no level with seed %i",
+  "no level is lost when points are overwritten, with seed %i",
   (seed) => {
     expect(orderDifferences("overwrites", seed)).toEqual([]);
   },
@@ -58,7 +67,7 @@ test.each([
   ["overwrites", 160, 2],
   ["overwrites", 230, 2],
 ])(
-  "an event waits for a peer's earlier one that is older than the topic: %s %i",
+  "an event waits for a peer's earlier event that is older than the topic's state: %s %i",
   (name, seed, members) => {
     expect(differences(ORDER_PLANS[name](seed, members))).toEqual([]);
   },
@@ -69,7 +78,7 @@ test.each([90, 283])("a level that returns during a partition is sent with seed 
 });
 
 test.each([1, 2, 7, 81, 105])(
-  "batches that arrive twice hide or add no level with seed %i",
+  "no level is lost or added when batches arrive twice, with seed %i",
   (seed) => {
     expect(orderDifferences("twice", seed)).toEqual([]);
   },
@@ -82,7 +91,7 @@ test.each([11, 13, 23])(
   },
 );
 
-test("a task that has found no state at its start does not take a worse one later", () => {
+test("a task that found no state to copy at its start does not copy a less complete one later", () => {
   expect(differences(backlogPlan(302, 2))).toEqual([]);
 });
 
@@ -97,15 +106,18 @@ test("a restarted member does not repeat the level that a peer has sent meanwhil
   expect(levels.filter((level, i) => level === levels[i - 1])).toEqual([]);
 });
 
-test.each([237, 254])("an event waits for one that a peer has asked about with seed %i", (seed) => {
-  expect(differences(ORDER_PLANS.overwrites(seed, 2))).toEqual([]);
-});
+test.each([237, 254])(
+  "an event waits for an earlier event that a peer is still checking, with seed %i",
+  (seed) => {
+    expect(differences(ORDER_PLANS.overwrites(seed, 2))).toEqual([]);
+  },
+);
 
 test("a member that has just copied a state evaluates an overwrite of its last point", () => {
   expect(differences(ORDER_PLANS.overwrites(77, 2))).toEqual([]);
 });
 
-test("a member that was paused does not take its peer for unresponsive", () => {
+test("a member that was paused does not consider its peer unresponsive", () => {
   expect(differences(ORDER_PLANS.twice(99, 3))).toEqual([]);
 });
 

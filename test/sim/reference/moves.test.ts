@@ -10,12 +10,15 @@ import { movesPlan } from "./moves-plan.ts";
 import { type Plan, STREAM, THRESHOLDS } from "./plan.ts";
 import { EPOCH_MS, Play } from "./play.ts";
 
-test.each(repeats(seeds(3, 30), 0))("hosts move at random with seed %i", (seed) => {
-  expect(differences(movesPlan(seed, 1))).toEqual([]);
-});
+test.each(repeats(seeds(3, 30), 0))(
+  "alerts match a single server's when hosts move at random, with seed %i",
+  (seed) => {
+    expect(differences(movesPlan(seed, 1))).toEqual([]);
+  },
+);
 
 test.each(repeats(seeds(1, 6), 0))(
-  "hosts move between partitions whose members fail with seed %i",
+  "alerts match a single server's when hosts move between partitions whose members fail, with seed %i",
   (seed) => {
     expect(differences(movesPlan(seed, 2))).toEqual([]);
   },
@@ -56,7 +59,7 @@ test.each(repeats([1, 2]))(
   },
 );
 
-test("a rule that selects one host, and does not group, takes its state along", () => {
+test("the state of an ungrouped rule that selects one host moves with that host", () => {
   const selected = COUNT.replace(".groupBy('host')", `.where(lambda: "host" == 'a')`);
   expect(sent(planOf({ selected }, movesAt(20)), "selected")).toEqual(["CRITICAL 29"]);
 });
@@ -75,7 +78,7 @@ test.each([
   ]);
 });
 
-test("a series that stops while its host goes on is missed in time, although the host moves", () => {
+test("a series that stops is reported as missing on time, although its host keeps writing and moves", () => {
   const gone = `${STREAM}|eval(lambda: if("v" > 1, 'job', 'web')).as('name').tags('name').keep()
     |groupBy('host', 'name')|alert().crit(lambda: "v" > 5).missingData('fire', 20s)`;
   const valueAt = (host, second) => (host === "a" && second < 5 ? 2 : 0);
@@ -116,7 +119,7 @@ test("the alert of a removed partition's host keeps firing until its data clears
 const risesAt = (at) => (host, second) => (host === "a" && second >= at ? 2 : 0);
 const visits = (from, to) => (second) => (from <= second && second < to ? RIGHT : LEFT);
 
-test("a host that returns from a partition that has just failed is not judged by its old values", () => {
+test("a host that returns from a partition that has just failed is not evaluated with its old values", () => {
   const faults = [{ kind: "kill", member: 1, atMs: 25_000, forMs: 60_000 }] as const;
   const plan = planOf({ average: AVERAGE }, visits(10, 25), { faults, valueAt: risesAt(10) });
   expect(sent(plan, "average")).toEqual(["CRITICAL 13"]);
@@ -132,18 +135,24 @@ test("a member that was down when a host left takes the newer state when the hos
 test.each([
   ["alone", [13, 14, 15], 29],
   ["with new points", [13, 14, 15, 28], 60],
-])("points left in the buffer for a restarted partition resolve nothing, %s", (_, times, until) => {
-  const script = `${STREAM}|stateDuration(lambda: "v" > 1)|alert().crit(lambda: "state_duration" > 4)`;
-  const faults = [{ kind: "restart", member: 0, atMs: 12_500, forMs: 10_000 }] as const;
-  const sends = (host, second) => {
-    if (host === "b") return [{ time: second, value: 0 }];
-    if (second >= 13 && second < 16) return [];
-    return (second === 28 ? times : [second]).map((time) => ({ time, value: second < 45 ? 2 : 0 }));
-  };
-  const homeAt = (second) => (second < 13 || (second >= 28 && second < until) ? LEFT : RIGHT);
-  const plan = planOf({ script }, homeAt, { faults, sends });
-  expect(sent(plan, "script")).toEqual(["CRITICAL 5", "OK 45"]);
-});
+])(
+  "points that were buffered for a restarted partition resolve no alert when they arrive %s",
+  (_, times, until) => {
+    const script = `${STREAM}|stateDuration(lambda: "v" > 1)|alert().crit(lambda: "state_duration" > 4)`;
+    const faults = [{ kind: "restart", member: 0, atMs: 12_500, forMs: 10_000 }] as const;
+    const sends = (host, second) => {
+      if (host === "b") return [{ time: second, value: 0 }];
+      if (second >= 13 && second < 16) return [];
+      return (second === 28 ? times : [second]).map((time) => ({
+        time,
+        value: second < 45 ? 2 : 0,
+      }));
+    };
+    const homeAt = (second) => (second < 13 || (second >= 28 && second < until) ? LEFT : RIGHT);
+    const plan = planOf({ script }, homeAt, { faults, sends });
+    expect(sent(plan, "script")).toEqual(["CRITICAL 5", "OK 45"]);
+  },
+);
 
 test("a point left in the buffer for a restarted partition still raises an alert", () => {
   const script = `${STREAM}|alert().crit(lambda: "v" > 1)`;
@@ -190,7 +199,7 @@ test("a member that was down during a move still gets the state, although its pe
   expect(sent(plan, "script")).toEqual(["CRITICAL 79"]);
 });
 
-test("state from a release that builds other nodes is left out, with a warning", () => {
+test("state from a release that builds different nodes is ignored, with a warning", () => {
   const { saveGroups } = movedGroups;
   using _save = spyOn(movedGroups, "saveGroups").mockImplementation((task, isMoved) => {
     const saved = saveGroups(task, isMoved);
@@ -220,7 +229,7 @@ test("a member that has missed the points since a move does not resolve an alert
 test.each([
   ["no recovery", 0, []],
   ["the page for its next point", 9, ["CRITICAL"]],
-])("a host that its old partition took for missing gets %s", (_, value, expected) => {
+])("a host that its old partition considered missing gets %s", (_, value, expected) => {
   const faults = [
     { kind: "restart", member: 3, atMs: 7_000, forMs: 18_000 },
     { kind: "kill", member: 1, atMs: 24_000, forMs: 90_000 },
@@ -231,17 +240,20 @@ test.each([
   expect(levels(plan, "missing").filter((level, i, all) => level !== all[i - 1])).toEqual(expected);
 });
 
-test("a host that leaves during a network cut is not judged by its old values later", () => {
+test("a host that moves during a network cut is not evaluated with its old values later", () => {
   const faults = [{ kind: "partition", member: 0, atMs: 5_000, forMs: 10_000 }] as const;
   const plan = planOf({ average: AVERAGE }, visits(12, 30), { faults, valueAt: risesAt(20) });
   expect(sent(plan, "average")).toEqual(["CRITICAL 23"]);
 });
 
-test.each(repeats([1, 2]))("the only host of a partition of %i is paged for once", (size) => {
-  const valueAt = (host, second) => (host === "a" && second > 15 && second < 45 ? undefined : 0);
-  const plan = planOf({ missing: MISSING }, () => LEFT, { valueAt }, size);
-  expect(levels(plan, "missing")).toEqual(["CRITICAL", "OK"]);
-});
+test.each(repeats([1, 2]))(
+  "the only host of a partition with %i members pages once when it goes missing",
+  (size) => {
+    const valueAt = (host, second) => (host === "a" && second > 15 && second < 45 ? undefined : 0);
+    const plan = planOf({ missing: MISSING }, () => LEFT, { valueAt }, size);
+    expect(levels(plan, "missing")).toEqual(["CRITICAL", "OK"]);
+  },
+);
 
 test("nobody is paged when all hosts stop, as with one server", () => {
   const valueAt = (_host, second) => (second > 15 ? undefined : 0);
@@ -275,7 +287,7 @@ test("a host that writes to two partitions is reported until it stops, and alert
   expect(play.histories().get("mean a")).toBeUndefined();
 });
 
-test("a host whose agents write different measurements to different partitions is missed in each", () => {
+test("a host that writes different measurements to different partitions is checked for missing data in each", () => {
   const deadman = `${STREAM}|deadman(0.0, 5s)`;
   const other = deadman.replace("'m'", "'other'");
   const play = new Play(planOf({ deadman, other }, (second) => (second < 50 ? LEFT : [])));

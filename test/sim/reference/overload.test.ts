@@ -28,7 +28,7 @@ function received(play, host = "a") {
 }
 
 test.each(repeats([0, 1]))(
-  "member %i asks its peer although it stalls after raising an event",
+  "member %i checks an event with its peer even if it stalls after raising the event",
   (member) => {
     const script = `${STREAM}|stateCount(lambda: "v" > 0)|alert().crit(lambda: "state_count" >= 2)`;
     const valueAt = (host, second) => (host === "a" && [10, 12].includes(second) ? 2 : 0);
@@ -71,7 +71,7 @@ test.each(repeats([36, 42, 60]))(
   },
 );
 
-test.each(seeds(1, 60))("refused writes lose and falsify no level with seed %i", (seed) => {
+test.each(seeds(1, 60))("rejected writes cause no lost or wrong level with seed %i", (seed) => {
   const plan = overloadPlan(seed, 1 + (seed % 3));
   const play = new Play(plan);
   expect(differences(plan, play)).toEqual([]);

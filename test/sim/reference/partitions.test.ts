@@ -29,7 +29,7 @@ const SCRIPTS = {
   window: `${STREAM}|window().period(20s).every(2s).align()|count('v')|alert().crit(lambda: "count" > 15)`,
 };
 
-test("a host that moves is neither missing nor recovered, and is missed when it stops later", () => {
+test("a host that moves is neither reported missing nor resolved, but is reported missing when it stops later", () => {
   const plan = calmPlan(SCRIPTS, (host, second) => (host === "d" && second > 90 ? undefined : 2));
   expect(differences(plan)).toEqual([]);
 });
@@ -63,7 +63,7 @@ test.each([
   expect(examples.map(({ id, state }) => [id, state])).toEqual([["b", "firing"]]);
 });
 
-test("stream tasks run on every member, queries on as many as before, and totals are rejected", () => {
+test("with partitions, stream tasks run on every member, queries keep their redundancy, and totals across hosts are rejected", () => {
   const query = `batch|query('SELECT last(v) AS v FROM "db"."rp".m').period(1m).every(5s)${THRESHOLDS}`;
   const play = new Play(calmPlan({ high: STREAM + THRESHOLDS, query }, () => 0)).runUntil(5);
   const { clusterTasks } = play.server(0).tasks;
@@ -90,7 +90,7 @@ function splitsOf(plan: Plan): string[][] {
   return found;
 }
 
-test("an undeclared split is found, also if the other series reach no member that runs the task", () => {
+test("undeclared partitioning is detected, even if the other series reach no member that runs the task", () => {
   const declared = calmPlan({ high: STREAM + THRESHOLDS }, () => 0);
   const undeclared = { ...declared, partitionOf: undefined };
   expect(splitsOf(undeclared).flat()).toEqual(["high"]);

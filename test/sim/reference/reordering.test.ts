@@ -40,7 +40,7 @@ function historiesOf(seed, members, isSwapped) {
 const levelsOf = (history = []) => history.map(({ level }) => level).join();
 
 test.each(repeats(seeds(3, 100)))(
-  "each history is that of one member's order with seed %i",
+  "with reordered batches, each alert's history matches the order that one member saw, with seed %i",
   (seed) => {
     const random = new SeededRandom(seed);
     const swaps = Object.fromEntries(HOSTS.map((host) => [host, 1 + random.below(7)]));

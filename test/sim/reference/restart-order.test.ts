@@ -21,6 +21,10 @@ function planOf(restarted, isLocal) {
   };
 }
 
-test.each([[[0]], [[1]], [[2]], [[0, 1]]])("no level is lost when %p restart", (restarted) => {
-  for (const isLocal of [false, true]) expect(differences(planOf(restarted, isLocal))).toEqual([]);
-});
+test.each([[[0]], [[1]], [[2]], [[0, 1]]])(
+  "no level is lost when the members %p restart",
+  (restarted) => {
+    for (const isLocal of [false, true])
+      expect(differences(planOf(restarted, isLocal))).toEqual([]);
+  },
+);

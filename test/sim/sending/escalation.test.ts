@@ -84,22 +84,25 @@ const TROUBLES: Readonly<Record<string, (cluster: AlertCluster, owner: SimMember
   },
 };
 
-test.each(Object.keys(TROUBLES))("each step is sent once and in time: %s", (name) => {
-  for (const seed of SEEDS) {
-    const cluster = formed(seed);
-    const began = raise(cluster, 3);
-    cluster.run(cluster.random.float() * (AFTER - MINUTE));
-    const [owner = cluster.at(0)] = cluster.ranked("t");
-    TROUBLES[name]?.(cluster, owner);
-    cluster.run(began + AFTER + 2.5 * REPEAT - cluster.clock.now);
-    const wrong = [
-      ...heard(cluster, began).flatMap((times) => misplaced(cluster, times, AFTER)),
-      ...heard(cluster, began, "first").flatMap((times) => misplaced(cluster, times, 0)),
-    ];
-    expect([seed, wrong]).toEqual([seed, []]);
-    expect(cluster.wrong).toEqual([]);
-  }
-});
+test.each(Object.keys(TROUBLES))(
+  "each escalation step is sent once and on time, with the fault: %s",
+  (name) => {
+    for (const seed of SEEDS) {
+      const cluster = formed(seed);
+      const began = raise(cluster, 3);
+      cluster.run(cluster.random.float() * (AFTER - MINUTE));
+      const [owner = cluster.at(0)] = cluster.ranked("t");
+      TROUBLES[name]?.(cluster, owner);
+      cluster.run(began + AFTER + 2.5 * REPEAT - cluster.clock.now);
+      const wrong = [
+        ...heard(cluster, began).flatMap((times) => misplaced(cluster, times, AFTER)),
+        ...heard(cluster, began, "first").flatMap((times) => misplaced(cluster, times, 0)),
+      ];
+      expect([seed, wrong]).toEqual([seed, []]);
+      expect(cluster.wrong).toEqual([]);
+    }
+  },
+);
 
 test("a member that takes over from both owners continues their delay", () => {
   const cluster = formed(1);

@@ -69,7 +69,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
   });
 });
 
-test("owners that have replaced different events send only the newest once all of them have failed", () => {
+test("owners that have superseded different events send only the newest one after all of them have failed", () => {
   // With this seed an event comes when the pause is over at the first owner alone.
   const { raised, arrived } = flap(24, 180, 600_000);
   expect(arrived).toEqual(raised.slice(-1));

@@ -22,7 +22,7 @@ const COURSES = [
 ] as const;
 
 test.each(COURSES.flatMap(([how, count]) => seeds(count).map((seed) => [how, seed] as const)))(
-  "%j, seed %i",
+  "receivers end with each alert's final state, with %j and seed %i",
   (how, seed) => {
     const course = new Course(seed, how);
     course.play();
@@ -59,7 +59,7 @@ interface Kept {
 }
 
 const KEPT: Readonly<Record<string, Kept>> = {
-  "an alert that was being sent ends under a silence before a crash": {
+  "an alert in flight resolves during a silence, before a crash": {
     members: 1,
     seed: 3,
     play(course) {
@@ -74,7 +74,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.kill(course.cluster.at(0), MOMENT);
     },
   },
-  "an alert is back while a message says that it was over, before a crash": {
+  "an alert fires again while its recovery is in flight, before a crash": {
     members: 1,
     seed: 1,
     play(course) {
@@ -87,7 +87,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.kill(course.cluster.at(0), MOMENT);
     },
   },
-  "the owner that was sending a message is killed, and the alert is over": {
+  "the sending owner is killed, and the alert has resolved": {
     members: 3,
     seed: 1,
     play(course) {
@@ -98,7 +98,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.kill(ranked(course)[0], LONG);
     },
   },
-  "an owner that was killed is told anew of what waits for its group": {
+  "a killed owner receives the events that wait for their group again": {
     members: 3,
     seed: 1,
     play(course) {
@@ -108,7 +108,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.silence(3_000);
     },
   },
-  "an alert ends under a silence while both owners are down": {
+  "an alert resolves during a silence while both owners are down": {
     members: 3,
     seed: 1,
     play(course) {
@@ -122,7 +122,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.change("a");
     },
   },
-  "an alert comes and goes under a silence while both owners are down": {
+  "an alert fires and resolves during a silence while both owners are down": {
     members: 3,
     seed: 1,
     play(course) {
@@ -137,7 +137,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.change("a");
     },
   },
-  "members are killed in turn while receivers do not answer": {
+  "members are killed in turn while receivers do not respond": {
     members: 3,
     seed: 9,
     play(course) {
@@ -157,10 +157,13 @@ const KEPT: Readonly<Record<string, Kept>> = {
   },
 };
 
-test.each(Object.entries(KEPT))("%s", (_, { members, play, seed: first }) => {
-  for (let seed = first; seed < first + sized(1, 10); seed++) {
-    const course = new Course(seed, { members });
-    play(course);
-    expect([seed, ...course.settle()]).toEqual([seed]);
-  }
-});
+test.each(Object.entries(KEPT))(
+  "receivers end with the final state if %s",
+  (_, { members, play, seed: first }) => {
+    for (let seed = first; seed < first + sized(1, 10); seed++) {
+      const course = new Course(seed, { members });
+      play(course);
+      expect([seed, ...course.settle()]).toEqual([seed]);
+    }
+  },
+);

@@ -75,18 +75,21 @@ describe.each(SEEDS)("seed %i", (seed) => {
     ["killed", (_: AlertCluster, member: SimMember) => member.crash(false)],
     ["stopped", (cluster: AlertCluster, member: SimMember) => cluster.stop(member)],
     ["cut off", (cluster: AlertCluster, member: SimMember) => cluster.cut([member])],
-  ])("the member that collects them is %s: the next owner sends all, soon and once", (_, away) => {
-    const cluster = formed(seed);
-    storm(cluster);
-    const collecting = first(cluster);
-    cluster.run(cluster.random.float() * 0.6 * WAIT_MS);
-    expect(named(cluster)).toEqual([]);
-    away(cluster, collecting);
-    const others = () => cluster.arrivals().filter(({ member }) => member !== collecting.index);
-    cluster.until("all are told", 60_000, () => new Set(named(cluster, others())).size === IDS);
-    cluster.run(60_000);
-    expect([...named(cluster, others())].sort()).toEqual([...all(3)]);
-    expect(others().length).toBeLessThanOrEqual(IDS / 20 + 2);
-    expect(cluster.wrong).toEqual([]);
-  });
+  ])(
+    "if the member that collects a group is %s, the next owner sends all of its events promptly and once",
+    (_, away) => {
+      const cluster = formed(seed);
+      storm(cluster);
+      const collecting = first(cluster);
+      cluster.run(cluster.random.float() * 0.6 * WAIT_MS);
+      expect(named(cluster)).toEqual([]);
+      away(cluster, collecting);
+      const others = () => cluster.arrivals().filter(({ member }) => member !== collecting.index);
+      cluster.until("all are told", 60_000, () => new Set(named(cluster, others())).size === IDS);
+      cluster.run(60_000);
+      expect([...named(cluster, others())].sort()).toEqual([...all(3)]);
+      expect(others().length).toBeLessThanOrEqual(IDS / 20 + 2);
+      expect(cluster.wrong).toEqual([]);
+    },
+  );
 });

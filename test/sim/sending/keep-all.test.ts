@@ -25,10 +25,10 @@ const told = (cluster: AlertCluster, id: string): readonly number[] => [
 
 describe.each(SEEDS)("seed %i", (seed) => {
   test.each([
-    ["was off, and none dies", "refuses", 0],
-    ["was off, and an owner is killed and comes back", "refuses", 1],
-    ["refused the credentials, and all are killed and come back", "rejects", 3],
-  ] as const)("every event is told in order after a receiver %s", (_, kind, deaths) => {
+    ["was down, and no member dies", "refuses", 0],
+    ["was down, and an owner is killed and restarts", "refuses", 1],
+    ["rejected the credentials, and all members are killed and restart", "rejects", 3],
+  ] as const)("every event is sent in order after a receiver %s", (_, kind, deaths) => {
     const cluster = formed(seed);
     cluster.endpoints.setMood("h", undefined, { kind });
     const raised = new Map<string, number[]>(IDS.map((id) => [id, []]));

@@ -44,27 +44,30 @@ describe.each(SEEDS)("seed %i", (seed) => {
   test.each([
     ["alerts", 3],
     ["recoveries", 0],
-  ] as const)("%s that waited for their digest come in one", (_, level) => {
-    const cluster = formed(seed, { group: { wait: "10s", interval: "10s", max: 50 } });
-    if (level === 0) {
-      storm(cluster, 3);
-      cluster.run(30_000);
-    }
-    const before = cluster.arrivals().length;
-    storm(cluster, level);
-    expect(cluster.arrivals().length).toBe(before);
-    powerCut(cluster);
-    cluster.run(90_000);
-    const digests = cluster.arrivals().slice(before);
-    const named = digests.flatMap((send) =>
-      send.named.map((event) => `${event.id} ${event.level}`),
-    );
-    expect([...named].sort()).toEqual(ids.map((id) => `${id} ${level}`));
-    expect(digests.length).toBe(1);
-    expect(cluster.wrong).toEqual([]);
-  });
+  ] as const)(
+    "%s that were waiting for their group are sent in one digest after a power cut",
+    (_, level) => {
+      const cluster = formed(seed, { group: { wait: "10s", interval: "10s", max: 50 } });
+      if (level === 0) {
+        storm(cluster, 3);
+        cluster.run(30_000);
+      }
+      const before = cluster.arrivals().length;
+      storm(cluster, level);
+      expect(cluster.arrivals().length).toBe(before);
+      powerCut(cluster);
+      cluster.run(90_000);
+      const digests = cluster.arrivals().slice(before);
+      const named = digests.flatMap((send) =>
+        send.named.map((event) => `${event.id} ${event.level}`),
+      );
+      expect([...named].sort()).toEqual(ids.map((id) => `${id} ${level}`));
+      expect(digests.length).toBe(1);
+      expect(cluster.wrong).toEqual([]);
+    },
+  );
 
-  test("alerts that waited for a slow receiver are sent once, those in flight perhaps twice", () => {
+  test("after a power cut, alerts that waited for a slow receiver are sent once, and those in flight possibly twice", () => {
     const cluster = formed(seed, { match: "changed() == TRUE" });
     cluster.endpoints.setMood("h", undefined, { kind: "slow", ms: 4_000 });
     storm(cluster);

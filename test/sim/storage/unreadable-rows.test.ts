@@ -59,7 +59,7 @@ const healthAlert = async (site) =>
 
 describe.each([1, 3])("%i members", (members) => {
   test.each(repeats(seeds(36), 2))(
-    "an unreadable row is reported, and stops nothing: seed %i",
+    "an unreadable row is reported, and alerting continues: seed %i",
     async (seed) => {
       using night = await damaged(members, (rows) => rows[seed % rows.length], DAMAGES[seed % 4]);
       const { site, row, since } = night;

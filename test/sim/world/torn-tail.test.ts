@@ -18,7 +18,7 @@ function rows(share: number): Readonly<Record<string, unknown>> {
   return Object.fromEntries([...found].map(([name, row]) => [name, Object.fromEntries(row)]));
 }
 
-test("of the commits under way those before the cut survive, whole, and the torn one is ignored", () => {
+test("a torn write keeps the complete commits before the cut, and ignores the torn one", () => {
   expect(rows(0)).toEqual({ things: { a: "1" }, others: {} });
   // The second commit writes many times as much as the first one.
   expect(rows(0.5)).toEqual({ things: { a: "1", b: "2" }, others: {} });
@@ -26,7 +26,7 @@ test("of the commits under way those before the cut survive, whole, and the torn
   expect(rows(1)).toEqual({ things: { b: "2" }, others: { c: "3".repeat(50_000) } });
 });
 
-test("half of the next membership file beside the old one is not read", () => {
+test("a partly written membership file is ignored, and the old one is read", () => {
   const [old, next] = [new TextEncoder().encode("old"), new TextEncoder().encode("the next one")];
   for (const share of [0, 0.5, 0.99]) expect(tornFile(old, next, share)).toEqual(old);
 });

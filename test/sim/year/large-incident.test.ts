@@ -15,7 +15,7 @@ async function openOutage() {
   return team;
 }
 
-test("an unchanged incident is not read again, through any of its alerts", async () => {
+test("an unchanged incident is served from the cache, whichever of its alerts is requested", async () => {
   using team = await openOutage();
   const first = await incidentOf(team);
   await team.write(["pod,pod=shop restarts=9"]);
@@ -51,7 +51,7 @@ test("the next poll shows each change of a large incident", async () => {
   }
 });
 
-test("a sample has the notifications of each kind of alert, and the state of all alerts", async () => {
+test("a sampled list has notifications for one alert of each kind, and the state of all alerts", async () => {
   using team = await openOutage();
   await team.acknowledge(["h40"]);
   await team.silence("h50", 3_600_000);

@@ -42,7 +42,7 @@ test.each([
 );
 
 test.each([70, 77])(
-  "after %d days, the page and the recovery lead with the new outage",
+  "after %d days, the page and the recovery name the new outage in their titles",
   async (days) => {
     using team = await open();
     await failAfter(team, days * DAY_MS);
@@ -90,7 +90,7 @@ test("only alerts without data for a week are stale, also after a restart", asyn
   expect(await stale()).toEqual(["gone"]);
 });
 
-test("a resolved alert names who was paged, however often its level has changed under a silence", async () => {
+test("a resolved alert's explanation names who was paged, however often its level changed during a silence", async () => {
   using team = await open();
   await team.setDisks(["a"], 97);
   await team.silence("a", HOUR_MS);
@@ -99,7 +99,7 @@ test("a resolved alert names who was paged, however often its level has changed 
   expect((await traceOf(team, "a")).explanation).toStartWith(`${team.pages()[0].to} was notified`);
 });
 
-test("a resolved alert names the chat that got it only after a restart", async () => {
+test("a resolved alert's explanation names a chat that was notified only after a restart", async () => {
   using team = await open();
   await team.silence("a", 5 * MINUTE_MS);
   await team.setDisks(["a"], 88);
@@ -114,7 +114,7 @@ test.each([
   ["1m", true],
   ["1h", false],
 ])(
-  "after an acknowledgement for %s, the incident and its recovery say that it ended: %p",
+  "after an acknowledgement for %s, the incident and its recovery say that the acknowledgement ended: %p",
   async (duration, hasEnded) => {
     using team = await open();
     await team.setDisks(["a"], 97);
@@ -126,7 +126,7 @@ test.each([
   },
 );
 
-test("a brief report has the same pages as the whole one, and no rules", async () => {
+test("a brief report has the same pages as the full report, and omits the rules", async () => {
   using team = await open();
   await team.skip(14 * HOUR_MS);
   await failAfter(team, 5 * DAY_MS);
