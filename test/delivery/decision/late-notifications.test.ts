@@ -54,15 +54,18 @@ describe.each([
     ["rejecting", 1],
     ["down", 1],
     ["rejecting", 3],
-  ] as const)("is late until a receiver that is %s accepts it, with %d members", (how, members) => {
-    const site = open(members);
-    site[how].add("team");
-    site.fire({ alertname: "a", severity: "critical" });
-    expect(lateMembers(site.at(15))).toBe(0);
-    for (const seconds of [30, 45, 60]) expect(lateMembers(site.at(seconds))).toBeGreaterThan(0);
-    site[how].clear();
-    expect(lateMembers(site.at(130))).toBe(0);
-  });
+  ] as const)(
+    "counts as late until a receiver that is %s accepts it, with %d members",
+    (how, members) => {
+      const site = open(members);
+      site[how].add("team");
+      site.fire({ alertname: "a", severity: "critical" });
+      expect(lateMembers(site.at(15))).toBe(0);
+      for (const seconds of [30, 45, 60]) expect(lateMembers(site.at(seconds))).toBeGreaterThan(0);
+      site[how].clear();
+      expect(lateMembers(site.at(130))).toBe(0);
+    },
+  );
 
   test("is not late while its alert is silenced", () => {
     const site = open(1);

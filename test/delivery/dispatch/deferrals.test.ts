@@ -142,7 +142,7 @@ test("a backup owner defers an event that the first owner finished without sendi
 describe("changed() does not send a repeated event while the deferred change is still pending", () => {
   const handlers = [{ id: "h", match: "changed() == TRUE" }];
 
-  test("behind a backlog", async () => {
+  test("when both are queued behind a slow request", async () => {
     const { cluster, first } = await SmallCluster.start({ size: 2, handlers });
     cluster.respond = () => cluster.slowly(500);
     await cluster.raise(WARNING);

@@ -59,8 +59,8 @@ function begin(
   return { ...made, fake, raise, pass, told, take, kept };
 }
 
-describe("after", () => {
-  test("a handler is notified once of an alert that is still firing after its delay", async () => {
+describe("a handler with `after`", () => {
+  test("is notified once of an alert that is still firing after the delay", async () => {
     const { raise, pass, told } = begin({ after: "15m" });
     await raise(CRITICAL);
     await pass(15 * MINUTE - 2);
@@ -74,7 +74,7 @@ describe("after", () => {
     expect(told()).toEqual([OK]);
   });
 
-  test("an alert that resolves before the delay notifies nobody, nor does its recovery", async () => {
+  test("is notified neither of an alert that resolves before the delay, nor of its recovery", async () => {
     const { raise, pass, told, kept } = begin({ after: "15m" });
     await raise(CRITICAL);
     await pass(10 * MINUTE);
@@ -247,8 +247,8 @@ describe("after", () => {
   });
 });
 
-describe("repeat", () => {
-  test("a handler is notified at once, and again until the alert resolves", async () => {
+describe("a handler with `repeat`", () => {
+  test("is notified at once, and again until the alert resolves", async () => {
     const { raise, pass, told } = begin({ repeat: "1h" });
     await raise(WARNING);
     expect(told()).toEqual([WARNING]);
@@ -309,7 +309,7 @@ describe("repeat", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
-  test("a repeat says why the alert is orphaned, also in a group", async () => {
+  test("a repeat of an orphaned alert gives the reason, even in a group", async () => {
     for (const more of [{}, { group: { by: "topic", wait: "5s", interval: "5s" } }]) {
       const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
       let why = "";

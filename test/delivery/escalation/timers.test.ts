@@ -187,7 +187,7 @@ test.each([
   [-50, 0, true, [-50, -50, 200]],
   [500, 30, true, [-30, 70, 170]],
 ])(
-  "at second %i, a clock that went back by %i s moves the timers: %p",
+  "at second %i, setting the clock back by %i s moves the timers: %p",
   (now, back, moves, times) => {
     const a = new PagedAlert();
     a.page(a.anna, 100).anna.refresh = { atMs: ms(200) };
@@ -217,7 +217,7 @@ test.each([
   [[[method(9, WARNING), method(5)]], 5],
   [[[method(5, WARNING), method(3, WARNING)], [], [method(4)], [method(7)]], 7],
   [[[method(5, WARNING)]], Infinity],
-])("with the methods %j, the first page leaves after %p ms", (people, delayMs) => {
+])("with the contact methods %j, the first page is sent after %p ms", (people, delayMs) => {
   const a = new PagedAlert([{ lanes: [people.map((methods) => stepOf("anna", { methods }))] }]);
   const delays = [a.anna, a.hook, a.plain].map(({ log }) => firstDelayMs(log.handler, CRITICAL, 0));
   expect(delays).toEqual([delayMs, 600_000, 0]);

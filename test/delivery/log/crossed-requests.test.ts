@@ -73,7 +73,7 @@ describe("another member reports a newer level", () => {
 test.each([
   ["before this member's request has ended is sent again", 2_000, true],
   ["after this member's request is not sent again", 11_000, false],
-])("a level that members with an edited script reported %s", (_, ms, isUnsure) => {
+])("after a script edit, a level that other members reported %s", (_, ms, isUnsure) => {
   const inNewTopic = { time: at(ms), level: CRITICAL };
   const { record, move } = afterOwnRequest({ nowMs: 60_000, inNewTopic });
   move();

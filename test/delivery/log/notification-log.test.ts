@@ -97,7 +97,7 @@ test("queued level changes of an alert share one commit, and are stored as unsur
   expect(stored).toEqual(levels.map((level, i) => [level, i < levels.length - 1]));
 });
 
-test("an escalation continues from the tables of release 1.0.0 alone", async () => {
+test("an escalation continues after a restart with only the tables of release 1.0.0", async () => {
   const first = start({ after: "10s", repeat: "30s" });
   first.fake.answer = async () => SENT;
   first.raise(CRITICAL);

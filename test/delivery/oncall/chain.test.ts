@@ -118,7 +118,7 @@ test("the escalation order depends only on the given time, not on earlier lookup
   }
 });
 
-test("only a handoff in the first step that has somebody on call starts a new round", () => {
+test("a handoff starts a new round only if it is in the first step that has somebody on call", () => {
   const orderOf = (...steps) => chainOf([long(steps)]).orderAt(1_500);
   const named = step([], { people: ["chris"] });
   expect(orderOf(named, step(["ops"]))).toMatchObject({ sinceMs: 0, untilMs: 2_000 });
@@ -133,12 +133,15 @@ test.each([
   ["chris1", ["chris1 chris2+120", "ben0 ben1+60 ben2+180", "pager"]],
   ["pager", ["pager", "ben0 ben1+60 ben2+180", "chris0 chris1+60 chris2+180"]],
   ["other", []],
-])("a reassignment from anna to %s starts there, and has no timed steps", (handler, lines) => {
-  const steps = chainOf([short("db", 5)], FALLBACK).reassignedTo(handler, "anna", 0);
-  const textOf = ({ afterMs, handler }) => (afterMs === 0 ? handler : `${handler}+${afterMs}`);
-  expect(steps.map(({ methods }) => methods.map(textOf).join(" "))).toEqual(lines);
-  expect(steps.filter(({ nextMs }) => nextMs !== NEVER)).toEqual([]);
-});
+])(
+  "a reassignment from anna to %s starts at that contact method, and never escalates on a timer",
+  (handler, lines) => {
+    const steps = chainOf([short("db", 5)], FALLBACK).reassignedTo(handler, "anna", 0);
+    const textOf = ({ afterMs, handler }) => (afterMs === 0 ? handler : `${handler}+${afterMs}`);
+    expect(steps.map(({ methods }) => methods.map(textOf).join(" "))).toEqual(lines);
+    expect(steps.filter(({ nextMs }) => nextMs !== NEVER)).toEqual([]);
+  },
+);
 
 test("the steps of the fallbacks are listed if any fallback has steps", () => {
   const own = { ...long([step(["ops"])]), otherwise: "second" };

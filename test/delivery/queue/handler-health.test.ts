@@ -51,7 +51,7 @@ test("a send by another member clears the failure here, too", () => {
   expect(health.reason).toBe("");
 });
 
-test("a member that fails to send what another member sends stays unhealthy while it keeps failing", () => {
+test("a handler stays unhealthy on a member whose sends keep failing, even if another member's succeed", () => {
   const { clock, health } = opened();
   for (let i = 0; i < 10; i++) {
     const event = { id: `id${i}` };

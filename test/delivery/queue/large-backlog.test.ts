@@ -56,7 +56,7 @@ test("other work runs between the messages of many small groups", () => {
   expect(started).toBe(Math.ceil(GROUPED_ALERTS_PER_SLICE / GROUP_REQUEST_WEIGHT));
 });
 
-test("a queue releases the entries that it has started while others still wait", async () => {
+test("a queue frees its started entries for garbage collection while others still wait", async () => {
   const queue = new PriorityQueue();
   const entries = Array.from({ length: 200 }, () => new WeakRef(queue.enter(CRITICAL, () => {})));
   for (let i = 0; i < 199; i++) queue.take();

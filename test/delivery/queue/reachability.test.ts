@@ -47,7 +47,7 @@ test.each([
   },
 );
 
-test("a receiver behind a proxy is never cut off, and keeps the member online", async () => {
+test("a receiver behind a proxy is never marked as cut off, so the member counts as online", async () => {
   const { down, reachability, tick } = await watched([PAGER, CHAT], [PAGER]);
   down.push(CHAT);
   await tick(true);
@@ -68,7 +68,7 @@ test("a receiver that is reachable again stays marked as cut off until the membe
 test.each([
   [[PAGER, EXEC], PARTLY_CUT_OFF_MS_MAX],
   [[PAGER], CUT_OFF_MS_MAX],
-])("with the receivers %j, failing probes hold requests back for only %i ms", async (urls, ms) => {
+])("with the receivers %j, failing probes delay requests for at most %i ms", async (urls, ms) => {
   const { down, reachability, tick } = await watched(urls);
   down.push(PAGER);
   const statuses = [];
@@ -98,7 +98,7 @@ test.each([
   expect(aborts).toBe(expected);
 });
 
-test("after a restart without a network, a known receiver is cut off for a limited time", async () => {
+test("after a restart without a network, a known receiver is marked as cut off for a limited time", async () => {
   const { rows } = await watched([PAGER]);
   const { reachability, tick } = await watched([PAGER], [PAGER], rows, true);
   expect([reachability.statusOf(PAGER), reachability.reach]).toEqual(["cut off", "none"]);
@@ -107,7 +107,7 @@ test("after a restart without a network, a known receiver is cut off for a limit
   expect(reachability.statusOf(PAGER)).toBe("open");
 });
 
-test("a receiver that has moved behind a proxy at a restart is not cut off later", async () => {
+test("a receiver that is behind a proxy since the last restart is not marked as cut off later", async () => {
   const { rows } = await watched([PAGER]);
   const { reachability, tick } = await watched([PAGER], [PAGER], rows, true);
   await tick(false);

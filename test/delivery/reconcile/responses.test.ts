@@ -26,7 +26,7 @@ function restart(a) {
   Object.assign(a, { now: 10, lapsed: { ack: { at: time(1) }, atMs: ms(5) } });
 }
 
-test("a changed acknowledgement wakes the records of people and pagers", () => {
+test("a changed acknowledgement re-evaluates the records of people on call and of paging services", () => {
   const { a } = open();
   a.chris.log.records.clear();
   a.zoe.log.handler = undefined;
@@ -124,27 +124,33 @@ test.each([
   ["hook", OK, [], []],
   ["nobody", CRITICAL, [], []],
   ["plain", CRITICAL, [], []],
-])("a reassignment to %s at level %i wakes %j", (to, level, woken, marked) => {
-  const { a, having, responses } = open();
-  a.state.level = level;
-  a.plain.log.handler.sendsRouteGroups = true;
-  responses.reassign("t", "a", to);
-  expect([a.woken, a.saved]).toEqual([woken, woken.map((id) => `${id} now`)]);
-  expect(having(({ reassigned }) => reassigned === "due")).toEqual(marked);
-});
+])(
+  "a reassignment to %s at level %i re-evaluates the records of %j",
+  (to, level, woken, marked) => {
+    const { a, having, responses } = open();
+    a.state.level = level;
+    a.plain.log.handler.sendsRouteGroups = true;
+    responses.reassign("t", "a", to);
+    expect([a.woken, a.saved]).toEqual([woken, woken.map((id) => `${id} now`)]);
+    expect(having(({ reassigned }) => reassigned === "due")).toEqual(marked);
+  },
+);
 
 test.each([
   [{}, CRITICAL],
   [undefined, OK],
-])("a reassignment reopens only an event that still escalates: %p", (escalating, level) => {
-  const { a, responses } = open();
-  a.plain.skip(eventAt(1, { level: OK }));
-  a.state.escalating = escalating;
-  responses.reassign("t", "a", "plain");
-  expect(a.plain.latest.level).toBe(level);
-});
+])(
+  "a reassignment reopens a resolved event only if it is still escalating: %p",
+  (escalating, level) => {
+    const { a, responses } = open();
+    a.plain.skip(eventAt(1, { level: OK }));
+    a.state.escalating = escalating;
+    responses.reassign("t", "a", "plain");
+    expect(a.plain.latest.level).toBe(level);
+  },
+);
 
-test("an undelivered call is traced, and wakes its rota", () => {
+test("an undelivered call appears in the trace, and re-evaluates its rota", () => {
   const { a, responses } = open();
   a.undelivered = ["anna", "hook"];
   for (const [handler, topic] of [

@@ -163,7 +163,7 @@ test("a route's integration reports its group's wait, its failure and its recove
   expect(at(80)).toEqual(["chat/webhook-0: sent at 13 recovered 50"]);
 });
 
-test("a rota reports each person's page, and omits those whom a resolved alert has not reached", () => {
+test("a rota reports each person's page, and after the recovery omits those who were never paged", () => {
   const { at, raise, site } = start("db", { to: "pager" });
   raise(CRITICAL);
   expect(at(5)).toEqual(["pager/rota-0:anna: sent at 0", "pager/rota-0:ben: scheduled next 60"]);
@@ -184,7 +184,7 @@ test("the next person is not reported as scheduled once the alert has left the r
   ]);
 });
 
-test("an alert that is inhibited, muted or discarded says so, also after its recovery", () => {
+test("the status shows that an alert is inhibited, muted or discarded, even after its recovery", () => {
   const lines = [
     { is: "effect" },
     { is: "effect", to: "pager" },

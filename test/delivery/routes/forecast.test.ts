@@ -103,7 +103,7 @@ test.each(
 );
 
 test.each([false, true])(
-  "with group: %p, the recipients of a future alert follow a handoff",
+  "with group: %p, the predicted recipients of an alert take a coming handoff into account",
   (group) => {
     const site = start(group, { handoff: 2 });
     const [{ people }] = site

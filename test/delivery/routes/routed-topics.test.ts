@@ -65,7 +65,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
   test.each([
     ["has other text in its ID", "prometheus", "h1 has alertname=up"],
     ["has the ID of a rule's alert in another topic", "disk", "alertname=up"],
-  ])("the alert of a script that %s gets its latest tags", (_, topic, id) => {
+  ])("a script's alert gets its latest tags even if it %s", (_, topic, id) => {
     const site = start(file(), ["disk"]);
     site.raise("prometheus", "alertname=up", CRITICAL, { alertname: "up" });
     site.raise(topic, id, CRITICAL, { alertname: "up", path: "/" }, "script");
@@ -260,7 +260,7 @@ receivers:
     ]);
   });
 
-  test("the loops of a group do not wait for its interval, and later alerts add no pages", () => {
+  test("a group's escalation loops do not wait for group_interval, and later alerts cause no extra pages", () => {
     const pager = "rota_configs: [{steps: [{rota: ops, wait: 12s}], loops: 2, group: true}]";
     const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
     site.rota(["phone"]);
@@ -340,7 +340,7 @@ receivers:
     return messages.map(({ message }) => message);
   }
 
-  test("a page that is sent after the recovery says so", () => {
+  test("a page that is sent after the recovery says that the alert has already resolved", () => {
     const fired = /^Fired at \d\d:\d\d UTC, and already resolved at \d\d:\d\d\.$/;
     expect(
       afterBacklog([
@@ -611,7 +611,7 @@ receivers:
     expect(actionsOf({ received })).toEqual(expected);
   });
 
-  test("a fallback gets a recovery that shares its message with an acknowledgement", () => {
+  test("a fallback gets a recovery even if an acknowledgement is due in the same message", () => {
     const site = withFallback(true);
     site.rota(["anna"]);
     for (const id of ["h1", "h2", "h3"]) site.at(1).raise("db", id, CRITICAL);

@@ -85,7 +85,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     },
   );
 
-  test("a held alert inhibits no live alert, and its next firing is sent", () => {
+  test("an expired alert that is on hold inhibits no other alert, and is sent when it fires again", () => {
     const site = new RoutedCluster(
       members,
       file({ route: "group_by: [alertname]", more: INHIBIT }),
@@ -106,7 +106,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     expect(site.at(200).lines()).toEqual(["10 team +a", "25 team -a"]);
   });
 
-  test("every member reports why each alert waits, and that it was sent", () => {
+  test("every member reports why each alert is waiting, and later whether it was sent", () => {
     const site = new RoutedCluster(members, file({ more: INHIBIT }));
     const onAll = (read) => site.sim.members.map((member) => read(serverOf(member).alerts.reports));
     site.fireAll([a, b, c]);
@@ -169,7 +169,7 @@ test("when the sending member dies, another continues the group without a duplic
   expect(site.at(100).lines()).toEqual(["10 team +a", "40 team +a +b", "70 team -a +b"]);
 });
 
-test("an alert that began before group_wait is sent at once, and a brief one not at all", () => {
+test("an alert that is already older than group_wait is sent at once, and a brief one is never sent", () => {
   const site = new RoutedCluster(1, file({ route: "group_by: ['...']" }));
   site.fire(a, { ageMs: 60_000 });
   site.fire(b);
@@ -292,7 +292,7 @@ test("a muted route sends its alerts when the time interval ends", () => {
   expect(site.at(flush + 60).lines()).toEqual([`${flush} team +a`]);
 });
 
-test("a route leads to a rota, whose people are not paged for inhibited alerts", () => {
+test("a route to a rota pages its people, but not for inhibited alerts", () => {
   const site = new RoutedCluster(1, file());
   site.rota(["anna", "ben"]);
   const route =
@@ -324,7 +324,7 @@ test("the trace says that a receiver without integrations discards an alert", ()
   expect(stepsOf("alertname=b").map(({ handler }) => handler)).not.toContain("nobody");
 });
 
-test("a sender that has missed an alert neither omits it nor resolves the group", () => {
+test("a sending member that has missed an alert still includes it in the group, and does not resolve the group", () => {
   const site = new RoutedCluster(3, file());
   const { members, network } = site.sim;
   const sender = members[site.sender()];
@@ -354,7 +354,7 @@ test("a recovery is sent after an outage in which thousands of other alerts have
   expect(site.at(300).lines()).toEqual(["10 team +a", expect.stringMatching(/^20\d team -a$/)]);
 });
 
-test("groups are left to an owner of release 1.1.0, and their recoveries are sent once it is gone", () => {
+test("a member leaves groups to an owner that runs release 1.1.0, and sends their recoveries once it is gone", () => {
   const site = new RoutedCluster(1, file());
   const others = { ...UNCONNECTED_CONTEXT.others, hasLegacyOwner: () => site.nowMs < 30_000 };
   site.call(async ({ alerts }) => alerts.connectPeers(others));

@@ -66,7 +66,7 @@ describe.each(repeats([1, 2, 3, 4]))("with seed %i", (seed) => {
     },
   );
 
-  test.each([0, 1])("a recovery that only member %i saw resolves both sets", (member) => {
+  test.each([0, 1])("a recovery that only member %i saw resolves both label sets", (member) => {
     const { cluster, firing, heal, raise } = split(["timeout", "refused"], seed);
     raise(member, OK, "success");
     cluster.at(80);
@@ -75,7 +75,7 @@ describe.each(repeats([1, 2, 3, 4]))("with seed %i", (seed) => {
     expect(firing()).toEqual([]);
   });
 
-  test.each([0, 1])("both sets are resolved although member %i restarts first", (index) => {
+  test.each([0, 1])("both label sets are resolved although member %i restarts first", (index) => {
     const { cluster, firing, heal, recover } = split(["timeout", "refused"], seed);
     heal();
     const member = cluster.at(200).sim.members[index];

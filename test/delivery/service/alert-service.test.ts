@@ -352,7 +352,7 @@ describe("inline handlers", () => {
     expect(() => service.nodes.openInline("t", calls)).toThrow('no receiver "pager"');
   });
 
-  test("each call is a handler of its own with a stable ID", async () => {
+  test("each handler call in a script becomes a separate handler with a stable ID", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.nodes.openInline("main:x:alert2", [call("fake"), call("fake")]);

@@ -53,7 +53,7 @@ function start(clusterState) {
   return { clock, context, restart, rows, track };
 }
 
-test("each level of a backlog is reported once with its times, also across restarts and repeated points", () => {
+test("each level in a backlog is reported once with its period, even across restarts and repeated points", () => {
   fc.assertEveryRun(
     fc.property(fc.array(fc.nat(3)), fc.nat(10), (given, restartAt) => {
       const { restart, track } = start();
@@ -213,7 +213,7 @@ test.each([
   [1_000, undefined, 7_000],
   [1_000, 41_000, undefined],
 ])(
-  "events raised at %p and %p ms, and received 7 seconds apart, were seen for %p ms",
+  "an alert whose events were raised at %p and %p ms, and received 7 seconds apart, counts as observed for %p ms",
   (fromMs, toMs, seenMs) => {
     const { clock, track } = start();
     track("C", 10, { raisedAt: fromMs && fromMs * STAMPS_PER_MS });
@@ -223,7 +223,7 @@ test.each([
   },
 );
 
-test("nothing is stored for an unchanged level, or for a punctual alert until its data recovers", () => {
+test("nothing is stored for an unchanged level, or for a timely alert that no data point has resolved", () => {
   const { clock, rows, track } = start();
   track("C", 10, { id: "late" });
   const before = [...rows];
@@ -294,7 +294,7 @@ test.each([
   },
 );
 
-test("while no alert is tracked, a punctual event needs neither the clock nor the store", () => {
+test("while no alert is tracked, a timely event reads neither the clock nor the store", () => {
   const firings = new LateFirings({ buffer: { stored: () => [] } });
   expect(firings.track(event("C", 10, PUNCTUAL), 0)).toEqual([]);
 });

@@ -184,7 +184,7 @@ describe("a group", () => {
     expect(named()[1]).toEqual(["flaps"]);
   });
 
-  test("includes a recovery when the alert was sent before a restart", async () => {
+  test("includes the recovery of an alert that was sent before a restart", async () => {
     const first = storm({ wait: "30s" });
     first.raise("a", CRITICAL);
     await first.pass(30);
@@ -303,7 +303,7 @@ describe("a group", () => {
     expect(second.named()).toEqual([["a"]]);
   });
 
-  test("does not send an alert that was silenced meanwhile until the silence ends", async () => {
+  test("delays an alert that is silenced during the wait until the silence ends", async () => {
     const { clock, named, pass, raise, service } = storm({ wait: "30s", interval: "1s" });
     service.sink.recovered();
     raise("a", CRITICAL);
@@ -388,7 +388,7 @@ describe("a group", () => {
   });
 });
 
-test("templates see the group and its events", () => {
+test("group templates can use the group and its events", () => {
   const message =
     "{{ .Group }} {{ .Level }} {{ .Count }} {{ .Others }}{{ range .Events }}{{ .Message }}{{ end }}";
   expect(readGroup({ message, details: message }).ok).toBe(true);

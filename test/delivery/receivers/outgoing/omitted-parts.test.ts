@@ -10,7 +10,7 @@ import { VirtualClock } from "#lib/clock.ts";
 
 const details = (...problems) => problems.map((problem) => ({ kind: "detail", problem }));
 
-test("an omission is noted, and reported for a day although later notifications are complete", async () => {
+test("an omitted message part is reported for a day, even if later notifications are complete", async () => {
   const clock = new VirtualClock({ ms: 0, ns: 0 });
   const parts = new OmittedParts(clock);
   expect(parts.record(SENT, details("a", "b", "a"), false)).toEqual({

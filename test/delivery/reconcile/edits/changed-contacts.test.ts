@@ -72,7 +72,7 @@ test.each([
   },
 );
 
-test("a handler that is not a person's keeps its alerts", () => {
+test("a handler that is not a person's contact method keeps its alerts when it is released", () => {
   const { add, contacts, openIn, own } = start({ definition: { key: "old" } });
   add(own, { sent: sentTo("old") });
   contacts.release(own);
@@ -100,7 +100,7 @@ test.each([
   [5, 10],
   [20, 20],
 ])(
-  "a page that moves to a record with the key %i gets the key %i, and both are saved",
+  "a page that is moved to a record with key time %i gets key time %i, and both records are saved",
   (ms, keyMs) => {
     const { add, contacts, deps, left, own, saved } = start();
     const carried = { ownRequest: {}, isDeleted: true };

@@ -428,7 +428,7 @@ test("the trace says why a deferred event is no longer sent", async () => {
 });
 
 describe("a member that was removed from its cluster", () => {
-  test("sends nothing, and sends what has changed when it resumes alone", async () => {
+  test("sends nothing while it is suspended, and sends the changes when it resumes on its own", async () => {
     const { service, raise, pass, told } = begin();
     await raise(WARNING);
     service.setSuspended(true, "removed");
@@ -594,7 +594,7 @@ describe("a service that is enabled after a long time", () => {
   });
 });
 
-test("after a crash that lost the state, the deferred event is the current state, so its recovery is a change", async () => {
+test("after a crash that lost the topic's state, the state is restored from the deferred event", async () => {
   const before = begin();
   before.service.silences.put(silence);
   await before.raise(CRITICAL);
