@@ -165,7 +165,7 @@ describe("a deletion", () => {
     },
   );
 
-  test("the state of a member that was away does not come back", async () => {
+  test("is not undone by the state of a member that was away", async () => {
     const { a, b, link } = sites(0);
     const event = b.raise("old");
     for (const site of [a, b]) site.take(event);

@@ -466,7 +466,7 @@ describe("digests", () => {
   const topicChecksum = (states) => new HashedStates(states).topicChecksum(0);
   const bucketChecksums = (states) => new HashedStates(states).bucketChecksums(0);
 
-  test("are those that released members compute", () => {
+  test("match those that earlier releases compute", () => {
     const states = [state("a", 1), state("b", 2), state("c", 3)];
     expect([topicChecksum([]), topicChecksum(states)]).toEqual(["0", "291c0caa37cd1f50"]);
     expect(bucketChecksums(states).flatMap((sum, i) => (sum ? `${i} ${sum}` : []))).toEqual([
