@@ -89,7 +89,7 @@ describe("a list of inline topics", () => {
     expect(a.counts.get("inline_list_repaired")).toBe(0);
   });
 
-  test("is announced again to a restarted member, and by a restarted member", () => {
+  test("is announced again after either member restarts", () => {
     const a = new Side(A, B);
     a.list.put("main:t:x", "1");
     a.list.ready();
@@ -134,7 +134,7 @@ describe("a list of inline topics", () => {
     expect(a.told).toEqual([]);
   });
 
-  test("reaches a member that missed more withdrawals than are remembered", () => {
+  test("is synced to a member that missed more topic removals than the sender remembers", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     for (let i = 0; i < WITHDRAWN_KEPT_MAX + 10; i++) a.list.put(`main:t${i}:x`, "1");
     a.list.put("main:stays:x", "1");

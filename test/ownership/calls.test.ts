@@ -199,7 +199,7 @@ test("an event keeps its predecessor on the wire and on disk", () => {
   expect(pendingAlerts.decode(pendingAlerts.encode(row))).toEqual(row);
 });
 
-test("a batch keeps the unfinished handlers of its events", () => {
+test("a batch preserves the list of unfinished handlers of each event", () => {
   const events = [sampleAlert, sampleAlert, sampleAlert];
   const batch = { notices: [], events, only: [["h", "k"], null, []] };
   expect(deliverAlerts.parseRequest(wire(encodeBatch(batch)))).toEqual(batch);

@@ -177,7 +177,7 @@ describe("a restarted member sends no duplicate", () => {
     expect(await sentAfterKill(cluster, first, [CRITICAL, OK])).toEqual([1, 2]);
   });
 
-  test("if the others have only repeated its request", async () => {
+  test("if the other members have only repeated its request in flight", async () => {
     const { cluster, first } = await SmallCluster.start();
     cluster.respond = hang;
     await cluster.raise(WARNING);

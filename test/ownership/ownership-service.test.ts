@@ -406,7 +406,7 @@ describe("a standalone member", () => {
     expect(store.table(pendingAlerts).count()).toBe(0);
   });
 
-  describe("removals of settled events", () => {
+  describe("disk removals of settled events", () => {
     /** Three events are on disk, and two of them are sent since. */
     async function twoSettled() {
       const { clock, site, store } = alone();
@@ -426,7 +426,7 @@ describe("a standalone member", () => {
       return { clock, site, stored };
     }
 
-    test("are written together when the delay of the first has passed", async () => {
+    test("are written together after the removal delay", async () => {
       const { clock, stored } = await twoSettled();
       clock.advance(REMOVAL_WAIT_MS - 3);
       expect(await stored()).toEqual(["a", "b", "c"]);

@@ -22,7 +22,7 @@ const tries = (event: AlertEvent, handler: string, times: number): AlertEvent =>
 const isNewsAfter = (told: AlertEvent, late: AlertEvent): boolean =>
   !wasSentBefore({ event: late, stamp: stampOf(late) }, stampOf(told));
 
-test("a deferred event is not new to a receiver that got it, after any number of attempts", () => {
+test("a deferred event is a duplicate for a receiver that already got it, after any number of attempts", () => {
   for (let i = 0; i < 500; i++) {
     const handler = `handler ${i}`;
     const time = { ms: sampleAlert.time.ms, ns: random.below(1_000_000) };
@@ -63,7 +63,7 @@ test("a resend with a higher level counts as new after a resend with the same ti
   expect(isNewsAfter(critical, critical)).toBe(false);
 });
 
-test("a repeat is new to a receiver that got the alert, also when the first attempts fail", () => {
+test("a repeat is not a duplicate for a receiver that got the alert, even if the first attempts fail", () => {
   for (let i = 0; i < 500; i++) {
     const handler = `handler ${i}`;
     const told = tries(sampleAlert, handler, random.below(4));
@@ -75,7 +75,7 @@ test("a repeat is new to a receiver that got the alert, also when the first atte
   }
 });
 
-test("a resend is not skipped after a resend that was itself skipped", () => {
+test("a new resend is sent even if the previous resend was skipped as a duplicate", () => {
   const last = stampOf(sampleAlert);
   const skipped = resendEvent(sampleAlert, "h");
   expect(wasSentBefore({ event: skipped, stamp: stampOf(skipped) }, last)).toBe(true);
