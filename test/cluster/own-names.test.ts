@@ -37,7 +37,7 @@ function member({ areNeeded = true, bindErrors = [], ...dns }) {
 
 const UNRESOLVED = "the host name a.test does not resolve";
 
-test("a start waits for a resolver that has to try its second server", async () => {
+test("startup waits for a DNS resolver that has to try its second server", async () => {
   const { logged, names, pass, started } = member({ isUp: true, delayMs: 5_000 });
   await pass(5_000);
   await started;
@@ -64,7 +64,7 @@ test("a member repeats its error each minute, and opens its ports once when DNS 
   expect([logged.slice(3), ports.opened]).toEqual([["info"], 1]);
 });
 
-test("a standalone server warns only once", async () => {
+test("a standalone server warns only once that its name does not resolve", async () => {
   const { dns, logged, pass, ports } = member({ isUp: false, areNeeded: false });
   await pass(3 * UNUSED_NAME_RETRY_MS);
   expect(logged).toEqual([`warn ${UNRESOLVED}`]);

@@ -38,7 +38,7 @@ const united = (among) =>
 
 const polls = () => net.captured.filter((call) => call.startsWith('["auto-join"')).length;
 
-test("servers that know one seed form a cluster, replace a lost disk, and respect a removal", async () => {
+test("servers that know one seed address form a cluster, replace a member that lost its disk, and do not re-add a removed one", async () => {
   const [a, b, lost] = await Promise.all([0, 1, 2].map((index) => start(index)));
   await united([a, b, lost]);
   await lost.kill();

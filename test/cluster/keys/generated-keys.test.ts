@@ -63,7 +63,7 @@ describe("member add", () => {
     for (const secret of [key, token]) expect(a.net.captured.join()).not.toContain(secret);
   });
 
-  test("with a token does not admit a member that did not issue it", async () => {
+  test("fails if the token was issued by another member", async () => {
     const [a, b, c] = await start(3);
     const added = a.cluster.add(c.rpcAddress, b.tokens.issue().token);
     await expect(added).rejects.toThrow("the token was rejected");

@@ -22,7 +22,7 @@ function canRead(receiver: KeyState, sender: KeyState): boolean {
   return receiver.acceptsPlain && sender.acceptsPlain;
 }
 
-test("members that rotate concurrently can always read each other, and end with one key", () => {
+test("members that rotate keys concurrently can always decrypt each other's messages, and end with one key", () => {
   for (let seed = 0; seed < 100; seed++) {
     const random = new SeededRandom(seed);
     const start = firstKey(generateKey());
@@ -42,7 +42,7 @@ test("members that rotate concurrently can always read each other, and end with 
   }
 });
 
-test("adjacent stages of turning encryption on can read each other", () => {
+test("members at adjacent stages of enabling encryption can read each other's messages", () => {
   const accepting = beginChange(NO_KEY, generateKey(), []);
   const stages = [NO_KEY, accepting, advance(accepting), advance(advance(accepting))];
   for (const [i, next] of stages.slice(1).entries()) {
@@ -51,14 +51,14 @@ test("adjacent stages of turning encryption on can read each other", () => {
   expect(canRead(stages[3], NO_KEY)).toBe(false);
 });
 
-test("two members that turn encryption on at once read each other after one exchange", () => {
+test("two members that enable encryption at once can read each other's messages after one key exchange", () => {
   const [a, b] = [0, 1].map(() => beginChange(NO_KEY, generateKey(), []));
   expect([canRead(a, b), canRead(b, a)]).toEqual([false, false]);
   const [x, y] = [merge(a, b) ?? a, merge(b, a) ?? b];
   expect([canRead(x, y), canRead(y, x), x.key]).toEqual([true, true, y.key]);
 });
 
-test("adjacent stages of turning encryption off can read each other", () => {
+test("members at adjacent stages of disabling encryption can read each other's messages", () => {
   const on = firstKey(generateKey());
   const accepting = beginChange(on, null, []);
   const off = advance(accepting);

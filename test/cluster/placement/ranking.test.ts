@@ -72,9 +72,12 @@ describe("owners", () => {
     [[1, 2, 1], 2],
     [[1, 0, 1], 3],
     [[], 0],
-  ] as const)("members configured with %p have %i owners per topic", (configured, expected) => {
-    expect(effectiveRedundancy(configured)).toBe(expected);
-  });
+  ] as const)(
+    "members with the redundancy settings %p have %i owners per topic",
+    (configured, expected) => {
+      expect(effectiveRedundancy(configured)).toBe(expected);
+    },
+  );
 
   test("a stand-in acts for an owner that is down, and the regular owners do not change", () => {
     const well = ranked(view([2, 2, 2, 2])).of("t");

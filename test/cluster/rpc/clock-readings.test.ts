@@ -121,7 +121,7 @@ describe("the clock of the other member", () => {
   });
 });
 
-describe("an unused connection that may be silent for ten seconds", () => {
+describe("an idle connection with a ping interval of ten seconds", () => {
   const UNUSED_MS = 10_000;
 
   /** The peer never responds. */
@@ -141,7 +141,7 @@ describe("an unused connection that may be silent for ten seconds", () => {
     expect(closedAfterMs(() => UNUSED_MS)).toBe(12_750);
   });
 
-  test("is checked at once when it is used", () => {
+  test("is pinged at once when it is used again", () => {
     const send = (connection: RpcConnection, ms: number): number => {
       if (ms === 5_000) connection.sendOneWay({ number: 9 }, "1");
       return UNUSED_MS;

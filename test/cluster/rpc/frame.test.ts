@@ -15,7 +15,7 @@ const prefix = (length: number): Uint8Array => {
   return out;
 };
 
-test("a frame is its length in four big-endian bytes and its body", () => {
+test("a frame consists of a four-byte big-endian length and the body", () => {
   expect(Buffer.from(encodeFrame(new Uint8Array([7, 8]))).toString("hex")).toBe("000000020708");
 });
 

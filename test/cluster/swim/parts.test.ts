@@ -175,7 +175,7 @@ describe("suspicion", () => {
 });
 
 describe("table", () => {
-  test("equal contents have equal hashes in any order; a suspect counts as alive", () => {
+  test("tables with equal contents have equal hashes in any order, and a suspect member hashes as alive", () => {
     const random = new SeededRandom(1);
     const state = (incarnation: number, rank: 0 | 1 | 2) =>
       ({ epoch: 1, incarnation, rank, profile: profileA, reason: "silent" }) as const;
