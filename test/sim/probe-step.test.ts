@@ -20,7 +20,7 @@ function phases(options: { readonly probeStepMs: number; readonly probeIntervalM
   return found;
 }
 
-test("probes begin at multiples of the step", () => {
+test("probes start at multiples of probeStepMs", () => {
   const found = phases({ probeStepMs: 250 });
   expect(found.length).toBeGreaterThanOrEqual(19);
   expect(new Set(found)).toEqual(new Set([0]));

@@ -109,7 +109,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 3,
-    name: "the first owner dies after the endpoint took it, before it says so",
+    name: "the first owner dies after the endpoint accepts the event, before it notifies the other owners",
     expected: "one or two arrivals",
     play(cluster) {
       ready(cluster);
@@ -140,7 +140,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 4,
-    name: "a slow endpoint with a queue of many before it",
+    name: "a slow endpoint with a long queue",
     expected: "one arrival of each, by the first owner",
     options: { delayMs: 2_000 },
     play(cluster) {
@@ -158,8 +158,9 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 4,
-    name: "the endpoint takes one a second of many, and the first owner dies in the middle",
-    expected: "one arrival of each, at most what was in flight twice; hardly any request refused",
+    name: "the endpoint accepts one event a second, and the first owner dies with a backlog",
+    expected:
+      "each event arrives once, those in flight at most twice, and few requests are throttled",
     options: { delayMs: 2_000 },
     play(cluster) {
       ready(cluster);
@@ -188,8 +189,7 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     number: 4,
     name: "the endpoint asks for a pause far longer than delay-per-member",
-    expected:
-      "one arrival of each, all by the first owner, which asks again when the pause is over",
+    expected: "the first owner retries after the pause, and sends each event once",
     options: { delayMs: 2_000 },
     play(cluster) {
       ready(cluster);
@@ -210,7 +210,7 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     number: 5,
     name: "the endpoint hangs for the first owner",
-    expected: "the second owner takes over, at the latest when HOLD is at its cap",
+    expected: "the second owner takes over, at the latest when the HOLD reaches its time limit",
     options: { delayMs: 2_000 },
     play(cluster) {
       ready(cluster);
@@ -245,7 +245,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 7,
-    name: "one member cut off from two, a change, healing",
+    name: "a level changes while one of three members is cut off, and the partition heals",
     expected: "one or two arrivals, none after healing, equal states within a full sync",
     options: { delayMs: 2_000 },
     play(cluster) {
@@ -285,7 +285,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 9,
-    name: "a member away for longer than tombstones live, a handler deleted meanwhile",
+    name: "a handler is deleted while a member is away for longer than tombstones are kept",
     expected: "the handler stays deleted",
     play(cluster) {
       ready(cluster);
@@ -309,8 +309,8 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 10,
-    name: "a handler is created while an owner is down, and while a member that owns nothing is",
-    expected: "refused with the exact text; accepted",
+    name: "a handler is created while a member is down",
+    expected: "it is rejected if that member is an owner, and accepted otherwise",
     play(cluster) {
       ready(cluster);
       const [first, second, third] = cluster.ranked();
@@ -328,7 +328,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 11,
-    name: "a handler with a match expression, on any member, through a restart of all",
+    name: "a handler with a match expression is created, and all members restart",
     expected: "identical on all members, before and after",
     play(cluster) {
       cluster.form();
@@ -420,7 +420,7 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     number: 15,
     name: "clocks an hour apart",
-    expected: "as without",
+    expected: "alerts are delivered as with correct clocks",
     play(cluster) {
       for (const member of cluster.members) {
         member.wallOffsetMs += (member.index - 1) * 3_600_000;
@@ -474,7 +474,7 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     number: 17,
     name: "UDP is dropped",
-    expected: "all stay alive; alerts as without",
+    expected: "all members stay alive, and alerts are delivered as usual",
     play(cluster) {
       ready(cluster);
       for (const a of cluster.members) {
@@ -534,7 +534,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     number: 20,
-    name: "two topics, the same event ID and time",
+    name: "two topics have events with the same ID and time",
     expected: "both are sent",
     play(cluster) {
       ready(cluster);

@@ -126,7 +126,7 @@ describe("networks", () => {
 });
 
 describe("identity", () => {
-  test("of two processes with one identity the older keeps it and the clone stops clustering", () => {
+  test("if two processes have the same identity, the older keeps it and the clone stops clustering", () => {
     const cluster = new GossipCluster(3);
     cluster.form();
     cluster.run(2_000);

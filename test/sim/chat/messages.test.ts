@@ -220,7 +220,7 @@ test("a page loses its buttons when its alerts resolve, including those that it 
   expect(site.seen("2").at(-1).text).toStartWith("Resolved");
 });
 
-test("the notice of an acknowledgement does not postpone a page that waits for its interval", async () => {
+test("an acknowledgement notice does not postpone a page that is waiting for its group interval", async () => {
   using site = new ChatSite(1, 1, routes(ROTA, "5m"));
   site.raise("disk", CRITICAL, "db0");
   await site.pass(280_000);
@@ -259,7 +259,7 @@ test("only the newest reminder has buttons, and each reminder shows its title in
   ]);
 });
 
-test("a reply that Slack posts outside its deleted thread becomes the incident's message", async () => {
+test("if Slack posts a reply outside its deleted thread, that reply becomes the incident's main message", async () => {
   using site = new ChatSite(1, 1, routes(CHANNELS));
   site.slack.acceptsOrphans = true;
   site.raise("disk", WARNING, "db0");

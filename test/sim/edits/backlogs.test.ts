@@ -95,7 +95,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(delayed()).toEqual(ONCE);
   });
 
-  test("a warning that was critical during the outage pages", () => {
+  test("an alert that is a warning now pages if it was critical during the outage", () => {
     const { live, backlog, delayed } = open(members);
     live("111111");
     backlog("12222221");
@@ -110,7 +110,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(delayed()).toEqual({ route: "+-" });
   });
 
-  test("points that lack the field are an incident with .missingData('fire')", () => {
+  test("with .missingData('fire'), backlog points that lack the field count as an incident", () => {
     const { writeLines, delayed } = open(
       members,
       `${SCRIPT}.missingData('fire').stateChangesOnly()`,

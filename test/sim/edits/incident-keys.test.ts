@@ -45,25 +45,28 @@ function firingSite(members) {
 }
 
 describe.each(repeats([1, 3]))("on %i members", (members) => {
-  test.each(EDITS)("an incident resolves once, with its last alert, after %s", (_, to, edit) => {
-    const site = firingSite(members);
-    const before = site.histories()[to];
-    const key = to === "plain" ? "b" : [...site.received.get(to).keys()][0];
-    const history = () => site.received.get(to).get(key).join("");
-    edit(site);
-    site.feed(10);
-    site.restart();
-    site.feed(10);
-    expect(site.histories()[to]).toBe(before);
-    site.codes.a = 0;
-    site.feed(20);
-    expect(history()).not.toContain("-");
-    site.recover();
-    site.feed(20);
-    expect(history()).toMatch(/^\++-$/);
-    expect(site.histories()[to]).not.toMatch(/\+( |$)/);
-    expect(site.errors).toEqual([]);
-  });
+  test.each(EDITS)(
+    "an incident is resolved once, when its last alert resolves, after %s",
+    (_, to, edit) => {
+      const site = firingSite(members);
+      const before = site.histories()[to];
+      const key = to === "plain" ? "b" : [...site.received.get(to).keys()][0];
+      const history = () => site.received.get(to).get(key).join("");
+      edit(site);
+      site.feed(10);
+      site.restart();
+      site.feed(10);
+      expect(site.histories()[to]).toBe(before);
+      site.codes.a = 0;
+      site.feed(20);
+      expect(history()).not.toContain("-");
+      site.recover();
+      site.feed(20);
+      expect(history()).toMatch(/^\++-$/);
+      expect(site.histories()[to]).not.toMatch(/\+( |$)/);
+      expect(site.errors).toEqual([]);
+    },
+  );
 
   test("a deleted handler sends the recoveries that happen after its deletion, if its match accepts them", () => {
     const site = firingSite(members);

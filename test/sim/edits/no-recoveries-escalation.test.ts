@@ -130,20 +130,23 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(shown(site)).toEqual(Array(members).fill(OK));
   });
 
-  test.each(["before", "after"])("a timed acknowledgement %s the recovery expires", (when) => {
-    const site = open(members);
-    site.codes["a"] = 1;
-    site.feed(4, 4);
-    if (when === "after") site.recover();
-    site.call(({ clock, cluster }) =>
-      cluster.acks.take(ALERT, { ...DRAFT, until: inMinutes(clock, 12) }),
-    );
-    site.recover();
-    wait(site, 11);
-    expect(site.histories()).toEqual(FIRST);
-    wait(site, 12);
-    expect(site.histories()).toMatchObject({ escalated: "+", cleo: "+", route: "+", plain: "+" });
-  });
+  test.each(["before", "after"])(
+    "a timed acknowledgement that is made %s the recovery expires, and the escalation resumes",
+    (when) => {
+      const site = open(members);
+      site.codes["a"] = 1;
+      site.feed(4, 4);
+      if (when === "after") site.recover();
+      site.call(({ clock, cluster }) =>
+        cluster.acks.take(ALERT, { ...DRAFT, until: inMinutes(clock, 12) }),
+      );
+      site.recover();
+      wait(site, 11);
+      expect(site.histories()).toEqual(FIRST);
+      wait(site, 12);
+      expect(site.histories()).toMatchObject({ escalated: "+", cleo: "+", route: "+", plain: "+" });
+    },
+  );
 
   test("the next incident after an acknowledged one escalates from its start", () => {
     const site = open(members);
@@ -159,17 +162,20 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.histories()).toEqual(ALL);
   });
 
-  test.each([2, 6])("another event after %i minutes is sent, and delays nobody", (minutes) => {
-    const site = open(members);
-    spike(site);
-    wait(site, minutes);
-    site.received.clear();
-    spike(site);
-    wait(site, 9 - minutes);
-    expect(site.histories()).toEqual(FIRST);
-    wait(site, 1.5);
-    expect(site.histories()).toEqual(ALL);
-  });
+  test.each([2, 6])(
+    "a second event after %i minutes is sent, and does not delay the escalation",
+    (minutes) => {
+      const site = open(members);
+      spike(site);
+      wait(site, minutes);
+      site.received.clear();
+      spike(site);
+      wait(site, 9 - minutes);
+      expect(site.histories()).toEqual(FIRST);
+      wait(site, 1.5);
+      expect(site.histories()).toEqual(ALL);
+    },
+  );
 
   test("the next incident after a complete escalation escalates from its start", () => {
     const site = open(members);

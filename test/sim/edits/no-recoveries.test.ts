@@ -22,7 +22,7 @@ const levelsIn = (site: Site, topic: string) => [
 
 describe.each(repeats([1, 3]))("on %i members", (members) => {
   test.each(repeats(["no restart", "stop", "kill"]))(
-    "each incident is sent once, with %s",
+    "with .noRecoveries(), each incident is sent once, with %s",
     (how) => {
       const site = new Site(members);
       site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
@@ -86,7 +86,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     },
   );
 
-  test("a recovery that is still waiting for its group at a kill is not sent", () => {
+  test("a recovery is not sent even if it is waiting for its group when the members are killed", () => {
     const site = new Site(members);
     site.createTask({ script: BARE });
     play(site, 1);
@@ -161,7 +161,7 @@ test("a topic that is not routed keeps the last level", () => {
   expect(levelsIn(site, "other")).toEqual([CRITICAL]);
 });
 
-test("members that missed the incident's points resolve it", () => {
+test("members that missed an incident's points still resolve it", () => {
   const site = new Site(3);
   const [first, ...others] = site.sim.members;
   site.createTask({ script: BARE });

@@ -59,7 +59,7 @@ describe.each([
   ["divided between three members", apply, 3, 1],
   ["loaded on one member", load, 1, 0],
   ["loaded on three members", load, 3, 0],
-])("rules with one name that are %s", (_, define, members, redundancy) => {
+])("rules with the same name that are %s", (_, define, members, redundancy) => {
   describe.each([
     ["swapping rules with equal labels", [A, B], [B, A]],
     ["swapping rules with different labels", [A, WARNING], [WARNING, A]],

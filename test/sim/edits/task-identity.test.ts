@@ -27,7 +27,7 @@ describe.each(repeats([1, 3]))("with task-topics on %i members", (members) => {
         site.createTask({ script: BARE.replace("> 0", "> 9") });
       },
     ],
-  ])("an alert continues after %s", (_, script, edit) => {
+  ])("an alert keeps firing without a new notification after %s", (_, script, edit) => {
     const site = new Site(members);
     site.createTask({ script });
     site.feed(20);
@@ -43,7 +43,7 @@ describe.each(repeats([1, 3]))("with task-topics on %i members", (members) => {
 });
 
 test.each(repeats([1, 3]))(
-  "an alert continues after its template gets a node before it, on %i members",
+  "an alert keeps firing after a node is inserted before it in its template, on %i members",
   (members) => {
     const site = new Site(members);
     site.call(({ tasks }) => tasks.templates.create({ id: "t", type: "", script: BARE }));
@@ -60,38 +60,41 @@ test.each(repeats([1, 3]))(
   },
 );
 
-describe.each(repeats([1, 3]))("two Prometheus rules with one name on %i members", (members) => {
-  const rule = (
-    severity,
-    limit,
-  ) => `batch|queryProm('v > ${limit}').group('g', 'f').every(2s).align()
+describe.each(repeats([1, 3]))(
+  "two Prometheus rules with the same name on %i members",
+  (members) => {
+    const rule = (
+      severity,
+      limit,
+    ) => `batch|queryProm('v > ${limit}').group('g', 'f').every(2s).align()
     .label('severity', '${severity}').label('alertname', 'High')
   |alert().id('{{ .Group }}').crit(lambda: "value" > ${limit}).for(6s).stateChangesOnly().topic('web')`;
-  const firingSite = () => {
-    const site = new Site(members);
-    site.createTask({ script: rule("warning", 0) });
-    site.feed(20);
-    site.task({ script: rule("critical", 9) });
-    return site;
-  };
+    const firingSite = () => {
+      const site = new Site(members);
+      site.createTask({ script: rule("warning", 0) });
+      site.feed(20);
+      site.task({ script: rule("critical", 9) });
+      return site;
+    };
 
-  test("an alert keeps firing when its rule moves to the second task", () => {
-    const site = firingSite();
-    site.feed(2);
-    site.createTask({ id: "web-2", script: rule("warning", 0) });
-    site.feed(30);
-    expect(site.histories().plain).toBe("+");
-    site.recover();
-    site.feed(20);
-    expect(site.histories().plain).toBe("+-");
-  });
+    test("an alert keeps firing when its rule moves to the second task", () => {
+      const site = firingSite();
+      site.feed(2);
+      site.createTask({ id: "web-2", script: rule("warning", 0) });
+      site.feed(30);
+      expect(site.histories().plain).toBe("+");
+      site.recover();
+      site.feed(20);
+      expect(site.histories().plain).toBe("+-");
+    });
 
-  test("an alert resolves if no task has its rule any more", () => {
-    const site = firingSite();
-    site.feed(10);
-    expect(site.histories().plain).toBe("+-");
-  });
-});
+    test("an alert resolves if no task has its rule any more", () => {
+      const site = firingSite();
+      site.feed(10);
+      expect(site.histories().plain).toBe("+-");
+    });
+  },
+);
 
 test("a task that is renamed while nothing fires gets the topic of its new ID", () => {
   const site = new Site(1);

@@ -230,7 +230,7 @@ test.each([
   ],
   ["a count", `|stateCount(lambda: ${IN_RANGE})`, '"state_count" >= 1'],
 ])(
-  "an alert on a narrow range of a restarted duration in %s fires until the range has passed",
+  "an alert that tests a restarted duration for a narrow range, through %s, keeps firing until the duration passes that range",
   (_, nodes, condition) => {
     const script = reading(DURATION, nodes, condition);
     const site = new Site(1);
@@ -280,7 +280,7 @@ test("an alert keeps firing while a window that feeds both last() and sum() is r
   expect(site.histories().plain).toBe("+");
 });
 
-test("an alert on one value of a restarted duration fires until that value has passed", () => {
+test("an alert that tests a restarted duration for one value keeps firing until the duration passes that value", () => {
   const script = reading(DURATION, "", 'int("state_duration") / 60 == 1');
   const site = editedSite(script);
   site.feed(100);

@@ -56,7 +56,7 @@ describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
     expect(cluster.allSeeAll()).toBe(true);
   });
 
-  test("send no more than 480 bytes in 4.2 datagrams a second when nothing happens", () => {
+  test("send at most 480 bytes and 4.2 datagrams per second when idle", () => {
     const quiet = quietTraffic(formed(n, 1).cluster, 60_000);
     expect(quiet.bytes).toBeLessThanOrEqual(480);
     expect(quiet.datagrams).toBeLessThanOrEqual(4.2);
@@ -75,7 +75,7 @@ describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
   });
 });
 
-test("steps and traffic per member do not grow with the cluster", () => {
+test("processing steps and traffic per member do not grow with the cluster", () => {
   const [small, large] = [10, 60].map((n) => quietTraffic(formed(n, 1).cluster, 30_000));
   expect(large?.steps).toBeLessThan(1.1 * (small?.steps ?? 0));
   expect(large?.bytes).toBeLessThan(1.1 * (small?.bytes ?? 0));

@@ -270,7 +270,7 @@ test.each(["ordinary", "table updated in place"])(
   },
 );
 
-test("a pending failure pages right after a restart whose first period was overwritten", () => {
+test("a pending alert pages right after a restart, although the rows of the first missed period were overwritten", () => {
   const story = {
     ...SQL,
     members: 1,
@@ -286,13 +286,16 @@ test("a pending failure pages right after a restart whose first period was overw
 test.each([
   [1, [[100, 250]]],
   [0, []],
-])("after a restart, a window shows %i warnings if rows are missing in %j", (count, bad) => {
-  const story = { ...SQL, members: 1, rule: "missing rows in a long window", bad, lastBad: 250 };
-  const { warnings } = outcomeOf(story);
-  expect(warnings).toEqual(
-    Array(count).fill(expect.stringContaining("raised no alert because it may lack")),
-  );
-});
+])(
+  "after a restart, a window gives %i warnings if rows are missing during the seconds %j",
+  (count, bad) => {
+    const story = { ...SQL, members: 1, rule: "missing rows in a long window", bad, lastBad: 250 };
+    const { warnings } = outcomeOf(story);
+    expect(warnings).toEqual(
+      Array(count).fill(expect.stringContaining("raised no alert because it may lack")),
+    );
+  },
+);
 
 test.each([
   ["rows are missing", "ordinary", [[95, 250]], 110, 1],
@@ -417,7 +420,7 @@ test.each(
   },
 );
 
-test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
+test("a recovery is delayed by a host that died during a stall, so a brief alert outlasts the handler's delay", () => {
   const story = {
     ...STALL,
     members: 1,

@@ -58,7 +58,7 @@ test.each(repeats([1, 3]))(
 );
 
 test.each(repeats([1, 3]))(
-  "with %d members, an outage above the limit fails the rule and pages until it is within the limit",
+  "with %d members, a rule that exceeds its alert limit fails, and pages until it is within the limit again",
   (members) => {
     const chain = start(members);
     chain.edit({ script: `${RULES.promql.rule}.limit(2)` });
@@ -88,7 +88,7 @@ test.each(repeats([1, 3]))(
   },
 );
 
-test("without report-exceeded-limits, a rule above its limit raises the warning of a failing rule", () => {
+test("without report-exceeded-limits, a rule above its limit raises only the usual warning for a failing rule", () => {
   const chain = start(1, "report-exceeded-limits = false");
   chain.edit({ script: `${RULES.promql.rule}.limit(2)` });
   chain.fleet.valueOf = () => 99;

@@ -217,7 +217,7 @@ test.each([
 });
 
 test.each(repeats([1, 3]))(
-  "with %d members, an exceeded limit pages each team of the data at its own level",
+  "with %d members, an exceeded limit pages each affected team at the level of its own alerts",
   (members) => {
     const chain = start(members, { kind: "promql", hasHealthRoute: false });
     chain.route("receiver: pager, matchers: ['team =~ .+']");

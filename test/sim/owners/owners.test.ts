@@ -40,7 +40,7 @@ describe("without faults", () => {
     },
   );
 
-  test("a burst of a thousand events is sent once each", () => {
+  test("each event in a burst of a thousand is sent once", () => {
     const crew = new Crew({ seed: 1, members: 3, endpointMs: 50 });
     for (let i = 0; i < 1000; i++) crew.raise({ id: `id${i}` }, 100, crew.members, 20);
     crew.run(20_000);
@@ -49,7 +49,7 @@ describe("without faults", () => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("producers that publish within delay-per-member of each other raise one event", () => {
+  test("an event that producers publish within delay-per-member of each other is sent once", () => {
     const crew = new Crew({ seed: 4, members: 3 });
     for (let i = 0; i < 20; i++) crew.raise({ id: `id${i}` }, 100 + i, crew.members, 8000);
     crew.run(40_000);
@@ -151,7 +151,7 @@ describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
 
 describe.each(SEEDS)("seed %i: unresponsive members", (seed) => {
   test.each(repeats([500, 5000, 8000]))(
-    "a cut of %i ms produces no duplicate and no loss",
+    "a network cut of %i ms causes no duplicate and no loss",
     (length) => {
       const crew = new Crew({ seed, members: 3 });
       for (let i = 0; i < 100; i++) crew.raise({ id: `id${i}` }, 100 + i * 100);
@@ -163,7 +163,7 @@ describe.each(SEEDS)("seed %i: unresponsive members", (seed) => {
     },
   );
 
-  test("a long cut costs at most one send per side, and none after healing", () => {
+  test("a long network cut causes at most one send per side, and none after it heals", () => {
     const crew = new Crew({ seed, members: 3 });
     for (let i = 0; i < 200; i++) crew.raise({ id: `id${i}` }, 100 + i * 200);
     crew.at(3000, () => crew.cut(seed % 3));

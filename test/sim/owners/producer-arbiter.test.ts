@@ -28,7 +28,7 @@ describe("batch tasks on unaligned schedules", () => {
     [0, "the first owner leads"],
     [1, "the second owner leads"],
     [2, "the third member leads, with two owners"],
-  ])("each change is sent once, whoever leads (%i: %s)", (who) => {
+  ])("each change is sent once, whichever producer is the lead (%i: %s)", (who) => {
     for (const seed of seeds(1, 10)) {
       const crew = cluster(seed, who === 2 ? 2 : 0);
       const all = roles(crew);

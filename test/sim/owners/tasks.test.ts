@@ -79,7 +79,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("all are killed while alerts wait for a slow endpoint: each is sent, and only those in flight twice", () => {
+  test("if all members are killed while alerts wait for a slow endpoint, each is sent, and only those in flight twice", () => {
     const crew = running({ seed, members: 3, redundancy: 2, atOnce: 2, endpointMs: 300 });
     for (let i = 0; i < 30; i++) raise(crew, `id${i}`, 2100 + i * 10);
     const begun = new Set<string>();

@@ -100,7 +100,7 @@ async function afterIncident(site, seconds, members = [site.outage.member]) {
 }
 
 describe.each(Object.entries(RECEIVERS))(
-  "an incident that ends during a cut, for %s",
+  "an incident that resolves during a network cut, for %s",
   (name, receiver) => {
     const to = name === "a webhook" ? "hook" : "anna";
     const once = [`${to}: firing`, `${to}: resolved`];

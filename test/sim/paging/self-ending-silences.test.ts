@@ -139,7 +139,7 @@ test.each(repeats(seeds(30, 300), 6))(
   },
 );
 
-test("the silence mutes the next host and no other site, and a later relapse pages", async () => {
+test("the silence mutes further hosts of its site but no other site, and an alert pages again after it ends", async () => {
   using site = await openSite(3);
   await post(site, "web1", true);
   await site.until(20);
@@ -182,7 +182,7 @@ test("the countdown starts only after an alert has matched, and the match is rem
   expect(statuses(site, id)).toEqual(["expired"]);
 });
 
-test("a member without a majority keeps the silence", async () => {
+test("a member without a majority does not end the silence early", async () => {
   using site = await openSite(3);
   await post(site, "web1", true);
   const id = await silence(site);
@@ -227,7 +227,7 @@ test("the silences of one batch end together", async () => {
   expect(ids.flatMap((id) => statuses(site, id))).toEqual(["expired", "expired"]);
 });
 
-test("an edit through Alertmanager's API keeps the option, unless it changes the matchers", async () => {
+test("an edit through Alertmanager's API keeps end-with-alerts, unless it changes the matchers", async () => {
   using site = await openSite(1);
   const id = await silence(site);
   const shown = await site.get(`/api/v2/silence/${id}`);

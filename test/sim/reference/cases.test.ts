@@ -222,7 +222,7 @@ describe("task state", () => {
 
 describe("the cluster's level", () => {
   test.each(repeats([0, 1]))(
-    "restarted member %i does not overtake a level of a peer that lags",
+    "restarted member %i does not skip a level that a lagging peer has yet to report",
     (member) => {
       const plan = planOf(THRESHOLD, {
         seconds: 22,
@@ -425,12 +425,15 @@ describe("the wait for other members", () => {
     expect(levelAt(22.51)).toBe(3);
   });
 
-  test.each(repeats(["kill", "power off", "restart"]))("a held event survives: %s", (kind) => {
-    const { play, writes } = raise(COUNTED, [0], [fault(kind, 0, 20.7, 25)]);
-    expect(received(play.runUntil(20.69))).toEqual([]);
-    expect(Bun.peek(writes[0]).kind).toBe("written");
-    expect(received(play.runUntil(45))).toEqual(["CRITICAL 21"]);
-  });
+  test.each(repeats(["kill", "power off", "restart"]))(
+    "an event that is waiting for other members survives: %s",
+    (kind) => {
+      const { play, writes } = raise(COUNTED, [0], [fault(kind, 0, 20.7, 25)]);
+      expect(received(play.runUntil(20.69))).toEqual([]);
+      expect(Bun.peek(writes[0]).kind).toBe("written");
+      expect(received(play.runUntil(45))).toEqual(["CRITICAL 21"]);
+    },
+  );
 });
 
 describe("senders that retry and drop", () => {
@@ -451,7 +454,7 @@ describe("senders that retry and drop", () => {
   });
 
   test.each(repeats([0, 1]))(
-    "member %i does not fire because it lacks one point among many",
+    "member %i does not raise a false alert when it misses one point among many",
     (member) => {
       const valueAt = (host, second) => (host === "a" && [10, 12, 15, 16].includes(second) ? 2 : 0);
       const faults = [fault("lost host", member, 11, 12)];
@@ -477,15 +480,18 @@ describe("senders that retry and drop", () => {
     ["a threshold", 3, THRESHOLD],
     ["a task with state", 0.1, `${THRESHOLD}.critReset(lambda: "v" < 1)`],
     ["a task with state", 3, `${THRESHOLD}.critReset(lambda: "v" < 1)`],
-  ])("%s reports each value of one timestamp, written %d s apart", (_name, step, script) => {
-    const valueAt = (_host, second) => (second < 4 ? 0 : undefined);
-    const play = new Play(planOf(script, { members: 3, valueAt }));
-    for (const [i, value] of [0, 2, 0, 2, 0].entries()) {
-      for (const member of [0, 1, 2])
-        play.runUntil(5 + i * step + member / 40).write(member, line(4, value));
-    }
-    expect(received(play.runUntil(40))).toEqual(["CRITICAL 4", "OK 4", "CRITICAL 4", "OK 4"]);
-  });
+  ])(
+    "%s reports each value that overwrites the same timestamp, written %d s apart",
+    (_name, step, script) => {
+      const valueAt = (_host, second) => (second < 4 ? 0 : undefined);
+      const play = new Play(planOf(script, { members: 3, valueAt }));
+      for (const [i, value] of [0, 2, 0, 2, 0].entries()) {
+        for (const member of [0, 1, 2])
+          play.runUntil(5 + i * step + member / 40).write(member, line(4, value));
+      }
+      expect(received(play.runUntil(40))).toEqual(["CRITICAL 4", "OK 4", "CRITICAL 4", "OK 4"]);
+    },
+  );
 
   test("a stale level from a member that then fails is repaired", () => {
     const valueAt = (host, second) => (second === 7 ? undefined : badBetween(10, 12)(host, second));
@@ -532,7 +538,7 @@ test.each(repeats([20.57, 20.6, 20.7]))(
 );
 
 test.each(repeats([0, 1]))(
-  "an incident is sent at once if member %i gets its two writes swapped",
+  "an incident is sent without delay if member %i gets its two writes in reverse order",
   (late) => {
     const script = `${STREAM}|alert().crit(lambda: "v" > 1).critReset(lambda: "v" < 1)`;
     const plan = planOf(script, { gets: (_member, _host, second) => second < 10 || second > 19 });

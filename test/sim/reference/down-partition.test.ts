@@ -157,7 +157,7 @@ describe("a restart of the host's member and a removal resolve nothing, and the 
   });
 });
 
-test("a moving average is not resolved by the values from before the gap", () => {
+test("a moving average's alert is not resolved by values from before the gap", () => {
   const script = `${STREAM}|movingAverage('v', 5).as('v')${above(1.5)}`;
   const high = (second) => (second === 58 ? 0 : during(42, 60)(second) ? 9 : 1.6);
   expect(run(planOf(script, during(42, 58), outage(35, 500), high)).sent).toEqual(["CRITICAL 4"]);
@@ -213,7 +213,7 @@ test("a host that moves again once the partition is back continues from its newe
   expect(sent).toEqual(["CRITICAL 8", "OK 36", "CRITICAL 48", "OK 120"]);
 });
 
-test("a partition that has missed a recovery does not repeat it when it gets the host", () => {
+test("a partition that has missed a recovery does not repeat it when the host moves there", () => {
   // The plan adds a named topic to the last alert node, so this one has only its own handler.
   const script = `${DURATION}.id('{{ index .Tags "host" }}').message('tick {{ .Time.Unix }}')
     .stateChangesOnly().receiver('own')\n${STREAM}${above(9)}`;

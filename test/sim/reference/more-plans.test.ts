@@ -29,7 +29,7 @@ test.each(seeds(1, 100))(
   },
 );
 
-test("a member that copies state does not overrule the donor's held events", () => {
+test("a member that copies state does not overrule the donor's pending events", () => {
   expect(differences(randomPlan(35, 3))).toEqual([]);
 });
 
@@ -85,7 +85,7 @@ test.each([1, 2, 7, 81, 105])(
 );
 
 test.each([11, 13, 23])(
-  "a task continues from a peer that has lost points with seed %i",
+  "a task continues from the state of a peer that has lost points, with seed %i",
   (seed) => {
     expect(orderDifferences("outage", seed)).toEqual([]);
   },

@@ -53,7 +53,7 @@ const AVERAGE = `${STREAM}|movingAverage('v', 5).as('v')|alert().crit(lambda: "v
 const MISSING = `${STREAM}|alert().crit(lambda: "v" > 5).missingData('fire', 6s)`;
 
 test.each(repeats([1, 2]))(
-  "a pending count fires on time after a move, with %i members",
+  "a pending stateCount alert fires on time after its host moves, with %i members",
   (size) => {
     expect(sent(planOf({ count: COUNT }, movesAt(20), {}, size), "count")).toEqual(["CRITICAL 29"]);
   },
@@ -274,7 +274,7 @@ test("a member that gets no points does not report the hosts that its peer gets"
 const doubledOf = (play: Play, second: number) =>
   [0, 1].map((member) => play.runUntil(second).server(member).tasks.agreement.senders.doubled);
 
-test("a host that writes to two partitions is reported until it stops, and alerts as before", () => {
+test("a host that writes to two partitions is reported for as long as it does so, and causes no false alert", () => {
   const mean = `${STREAM}|window().period(8s).every(8s)|mean('v').as('v')|alert().crit(lambda: "v" > 1.2)`;
   const valueAt = (_host, second) => 2 * (Math.floor((second + 4) / 8) % 2);
   const homeAt = (second) => (second < 4 || second > 70 ? LEFT : BOTH);

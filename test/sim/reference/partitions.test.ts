@@ -34,12 +34,15 @@ test("a host that moves is neither reported missing nor resolved, but is reporte
   expect(differences(plan)).toEqual([]);
 });
 
-test.each(repeats([45, 20], 0))("a host that moves back after %i s does not recover", (seconds) => {
-  const plan = calmPlan(SCRIPTS, () => 2);
-  const gets = (member, host, second) =>
-    plan.gets(member, host, second < 45 + seconds ? second : 0);
-  expect(differences({ ...plan, gets })).toEqual([]);
-});
+test.each(repeats([45, 20], 0))(
+  "the alert of a host that moves back after %i s does not resolve",
+  (seconds) => {
+    const plan = calmPlan(SCRIPTS, () => 2);
+    const gets = (member, host, second) =>
+      plan.gets(member, host, second < 45 + seconds ? second : 0);
+    expect(differences({ ...plan, gets })).toEqual([]);
+  },
+);
 
 test("a deadman does not fire for a partition that has none of its hosts", () => {
   const plan = calmPlan({ deadman: SCRIPTS.deadman, high: STREAM + THRESHOLDS }, () => 2);

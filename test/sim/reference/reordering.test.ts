@@ -54,7 +54,7 @@ test.each(repeats(seeds(3, 100)))(
   },
 );
 
-test("a late point resolves no alert if a peer with fewer points of other series had it in order", () => {
+test("a late point resolves no alert if a peer got it in order, even if that peer lacks points of other series", () => {
   const valueAt = (host, second) => (host === "a" && second > 20 ? 2 : 0);
   const play = new Play({
     seed: 1,

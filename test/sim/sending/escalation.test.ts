@@ -122,7 +122,7 @@ test("a handler that is defined during an incident waits for its whole delay", (
   expect(heardInMinute(cluster, began, "third")).toEqual(IDS.map(() => [5]));
 });
 
-test("members that see an alert begin at different times send each step once", () => {
+test("members that see an alert begin at different times send each escalation step once", () => {
   for (const seed of seeds(3, 40)) {
     const cluster = formed(seed);
     const began = cluster.clock.now;

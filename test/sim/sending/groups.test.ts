@@ -35,7 +35,7 @@ const all = (level: number, count = IDS): readonly string[] =>
 const first = (cluster: AlertCluster): SimMember => cluster.ranked()[0] ?? cluster.at(0);
 
 describe.each(SEEDS)("seed %i", (seed) => {
-  test("nobody takes over while a group is open, however long, and each event is sent once", () => {
+  test("no owner takes over while a group waits, however long that takes, and each event is sent once", () => {
     const cluster = formed(seed);
     storm(cluster);
     cluster.run(WAIT_MS);
@@ -50,7 +50,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(cluster.wrong).toEqual([]);
   });
 
-  test("an alert that is silenced while its group is open is sent once when the silence ends", () => {
+  test("an alert that is silenced while its group waits is sent once when the silence ends", () => {
     const cluster = formed(seed);
     storm(cluster);
     for (const member of cluster.members) {

@@ -23,7 +23,7 @@ test.each([
   ["3 hours", 2, 3 * HOUR_MS],
   ["70 days", 2, 70 * DAY_MS],
 ])(
-  "an alert that begins %s after an acknowledged one makes %d incidents in every view",
+  "an alert that begins %s after an acknowledged one results in %d incidents in every view",
   async (_, count, ms) => {
     using team = await open();
     await failAfter(team, ms);
@@ -58,7 +58,7 @@ test.each([70, 77])(
   },
 );
 
-test("an alert that is older than the history is reported with its page, also once it has resolved", async () => {
+test("an alert that is older than the history appears in the on-call report, even after it has resolved", async () => {
   using team = await open();
   await team.silence("old", 400 * DAY_MS);
   await team.setDisks(["old"], 97);
