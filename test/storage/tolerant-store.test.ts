@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { alertHistory } from "#alert/tables/alert-history.ts";
 import { userKind } from "#auth/records.ts";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
+import { configOverrides } from "#config/overrides/stored-override.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { Integer } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
@@ -24,6 +25,7 @@ const KINDS = [
   packed,
   appended,
   alertHistory,
+  configOverrides,
   subscriptionTokenKind,
   userKind,
   unreadableRows,
@@ -119,4 +121,14 @@ test("a key that is a secret is not reported", async () => {
 test("an unreadable user is an error, because it may be the only administrator", async () => {
   await using store = (await damaged("INSERT INTO users VALUES ('root', '{}')"))();
   expect(() => store.table(userKind).entries()).toThrow("cannot decode users/root");
+});
+
+test("a damaged configuration override is set aside, although its codec does not throw", async () => {
+  const database = SqliteStore.open(join(directory, "override.db"), KINDS, systemClock, silentLog);
+  const store = new TolerantStore(database, systemClock, silentLog);
+  const asText = { ...configOverrides, encode: String };
+  await store.commit([put(asText, "slack/", '{"options":'), put(asText, "smtp/", "{}")]);
+  expect(store.table(configOverrides).entries()).toEqual([["smtp/", {}]]);
+  expect(store.hasLost(configOverrides, "slack/")).toBe(true);
+  await store.close();
 });

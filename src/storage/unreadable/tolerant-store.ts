@@ -83,7 +83,10 @@ export class TolerantStore implements Store {
 
   #decode<T>(kind: TableCodec<T>, key: string, text: string): T | undefined {
     try {
-      return decodeWithWholeTimes((row) => kind.decode(row, key), text);
+      const value = decodeWithWholeTimes((row) => kind.decode(row, key), text);
+      // A codec that tolerates damage must not hide it.
+      if (value === undefined) throw new Error("the row has an unknown form");
+      return value;
     } catch (cause) {
       const row = {
         table: kind.name,
