@@ -15,6 +15,7 @@ import type { Route } from "#alertmanager/routes.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Ownership } from "#ownership/contract.ts";
+import type { DoubtedMembers } from "#ownership/standing.ts";
 import type { Silences } from "#silences/silence.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
@@ -42,7 +43,7 @@ export interface DeliveryContext {
   readonly inhibition: Inhibition;
   readonly confirmation: Confirmation;
   /** See `Standing`. */
-  readonly doubtedMembers: () => Pick<ReadonlySet<string>, "has" | "size">;
+  readonly doubtedMembers: () => DoubtedMembers;
   readonly routing: Routing;
 }
 

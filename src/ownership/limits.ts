@@ -259,3 +259,5 @@ export const ABSENCE_HOLD_MS = 120_000;
  * alert needs the longest: a sync, a report from each member, and `QUIET_MS`.
  */
 export const ABSENCE_DOUBT_MS = 45_000;
+/** A `deadman` also gets its interval, up to this long. */
+export const DEADMAN_DOUBT_MAX_MS = 1_200_000;

@@ -21,6 +21,7 @@ import { readStanding } from "./calls/read-standing.ts";
 import {
   ABSENCE_DOUBT_MS,
   ABSENCE_HOLD_MS,
+  DEADMAN_DOUBT_MAX_MS,
   GRACE_MS,
   OFFLINE_HOLD_MS_MAX,
   RETURN_SYNCS_MAX,
@@ -72,6 +73,19 @@ interface Return {
   readonly synced: Set<MemberId>;
 }
 
+interface Doubt {
+  /** When the member reconnected, in monotonic ms. */
+  readonly sinceMs: number;
+  /** A `deadman` resolves only when it is evaluated again, so it gets this much more time. */
+  readonly deadmanMs: number;
+  readonly cancel: Cancel;
+}
+
+export interface DoubtedMembers {
+  readonly size: number;
+  has(member: string, isDeadman: boolean): boolean;
+}
+
 export class Standing {
   readonly #deps: StandingDeps;
   #return: Return | undefined;
@@ -81,7 +95,9 @@ export class Standing {
   /** When a peer was last connected, or none was running. */
   #connectedMs = 0;
   /** See `doubtedMembers`. */
-  readonly #doubted = new Map<MemberId, Cancel>();
+  readonly #doubted = new Map<MemberId, Doubt>();
+  /** The longest interval of a `deadman` that has been without data because this member is offline. */
+  #deadmanMs = 0;
   #inputMs = Number.NEGATIVE_INFINITY;
   /** See `holdsEvents`. */
   #holdUntilMs = Number.NEGATIVE_INFINITY;
@@ -105,8 +121,8 @@ export class Standing {
   open(): void {
     const { membership, rpc } = this.#deps;
     this.#connectedMs = this.#deps.clock.monoMs();
-    serve(rpc, readStanding, (from, { hasReportedOffline }) => {
-      if (hasReportedOffline) this.#doubt(from);
+    serve(rpc, readStanding, (from, { deadmanMs = 0, hasReportedOffline }) => {
+      if (hasReportedOffline) this.#doubt(from, deadmanMs);
       return { isStale: this.isReturning && this.#return?.cause !== "reconnect" };
     });
     rpc.onConnectionChange((peer, state) => this.#followLink(peer, state));
@@ -118,7 +134,7 @@ export class Standing {
   close(): void {
     this.#isClosed = true;
     this.#cancelTicks?.();
-    for (const cancel of this.#doubted.values()) cancel();
+    for (const { cancel } of this.#doubted.values()) cancel();
     this.#tickMs = Number.POSITIVE_INFINITY;
     this.#end();
   }
@@ -155,8 +171,22 @@ export class Standing {
   }
 
   /** The members that have reported absences while they were offline, and have just reconnected. */
-  get doubtedMembers(): Pick<ReadonlySet<MemberId>, "has" | "size"> {
-    return this.#doubted;
+  get doubtedMembers(): DoubtedMembers {
+    return {
+      size: this.#doubted.size,
+      has: (member, isDeadman) => {
+        const doubt = this.#doubted.get(member as MemberId);
+        if (doubt === undefined) return false;
+        return isDeadman || this.#deps.clock.monoMs() - doubt.sinceMs < ABSENCE_DOUBT_MS;
+      },
+    };
+  }
+
+  /** A `deadman` with this interval is being evaluated. */
+  recordDeadman(intervalMs: number): void {
+    const offlineMs = this.#deps.clock.monoMs() - this.#connectedMs;
+    if (this.#hasNoNetwork && intervalMs <= offlineMs + SILENCE_MAX_MS)
+      this.#deadmanMs = Math.max(this.#deadmanMs, intervalMs);
   }
 
   /** Points or a query result have arrived. The peers then get `delay-per-member` to reconnect. */
@@ -184,20 +214,24 @@ export class Standing {
     return this.#isIsolated && receivers.reach === "local" && isLong;
   }
 
-  #doubt(member: MemberId): void {
-    this.#doubted.get(member)?.();
-    const cancel = this.#deps.clock.after(ABSENCE_DOUBT_MS, () => this.#doubted.delete(member));
-    this.#doubted.set(member, cancel);
+  #doubt(member: MemberId, deadmanMs: number): void {
+    const { clock } = this.#deps;
+    this.#doubted.get(member)?.cancel();
+    const doubtMs = ABSENCE_DOUBT_MS + Math.min(deadmanMs, DEADMAN_DOUBT_MAX_MS);
+    const cancel = clock.after(doubtMs, () => this.#doubted.delete(member));
+    this.#doubted.set(member, { sinceMs: clock.monoMs(), deadmanMs, cancel });
   }
 
   /** The call precedes the syncs from which the peer learns this member's alerts. */
   #shareDoubt(peer: MemberId): void {
     const { delayMs, membership, rpc } = this.#deps;
     const { localId } = membership.view();
-    if (this.hasReportedOffline) this.#doubt(localId);
+    if (this.hasReportedOffline) this.#doubt(localId, this.#deadmanMs);
     this.hasReportedOffline = false;
-    if (!this.#doubted.has(localId)) return;
-    const request = { payload: { hasReportedOffline: true }, timeoutMs: delayMs };
+    this.#deadmanMs = 0;
+    const { deadmanMs } = this.#doubted.get(localId) ?? {};
+    if (deadmanMs === undefined) return;
+    const request = { payload: { hasReportedOffline: true, deadmanMs }, timeoutMs: delayMs };
     // If the call fails, the connection is lost, and the next one repeats the call.
     callPeer(rpc, readStanding, peer, request).catch(() => {});
   }

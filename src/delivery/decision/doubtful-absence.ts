@@ -25,5 +25,5 @@ export function isDoubtfulAbsence(
   const doubted = doubtedMembers();
   const state = doubted.size === 0 ? undefined : topics.event(topic, id);
   if (state?.raisedBy === undefined || state.level === OK) return false;
-  return doubted.has(state.raisedBy) && isAbsence(topic, state);
+  return doubted.has(state.raisedBy, state.name === DEADMAN_NAME) && isAbsence(topic, state);
 }

@@ -10,6 +10,8 @@ export const readStanding = defineCall({
   request: Type.Object({
     /** The caller has reported absences while it was offline, and has just reconnected. */
     hasReportedOffline: Type.Optional(Type.Boolean()),
+    /** The longest interval of the `deadman` alerts that it may have raised meanwhile. */
+    deadmanMs: Type.Optional(Type.Number()),
   }),
   response: Type.Object({ isStale: Flag }),
 });

@@ -13,11 +13,11 @@ const [LOCAL, REMOTE] = ["http://127.0.0.2/health", "http://pager.test/health"];
 const HOLD = ABSENCE_HOLD_MS / 1000;
 const ABSENCES = ["JobMissed", "deadman", "member"];
 
-const SCRIPT = `stream|from().measurement('cpu').groupBy('host')
-  |deadman(0.0, 20s).id('deadman').message('deadman').stateChangesOnly()`;
+const scriptOf = (interval) => `stream|from().measurement('cpu').groupBy('host')
+  |deadman(0.0, ${interval}s).id('deadman').message('deadman').stateChangesOnly()`;
 
 /** Every alert goes to a local and a remote webhook, to a rota, and to a handler without a route. */
-async function siteWith(members, group = true) {
+async function siteWith(members, group = true, interval = 20) {
   const site = new Site({ ...TUTORIAL, members, owners: members, health: true });
   const ways = [{ kind: "ntfy", options: { topic: "anna" } }];
   site.call(({ cluster }) => cluster.oncall.savePerson({ id: "anna", zone: "UTC", ways }));
@@ -32,7 +32,13 @@ receivers:
   site.call(({ cluster }) => cluster.routes.save(source, true));
   const spec = { id: "push", kind: "ntfy", match: "", options: { topic: "chris" } };
   site.call(({ tasks }) => tasks.handlers.create({ ...spec, topic: "prometheus" }, true));
-  const task = { id: "cpu", script: SCRIPT, templateId: "", vars: {}, status: "enabled" };
+  const task = {
+    id: "cpu",
+    script: scriptOf(interval),
+    templateId: "",
+    vars: {},
+    status: "enabled",
+  };
   const dbrps = [{ db: "db", rp: "rp" }];
   site.call(({ tasks }) => tasks.tasks.create({ ...task, dbrps, cluster: true }));
   site.working.add(new URL(LOCAL).origin);
@@ -93,13 +99,13 @@ test("a survivor's absence alerts reach the remote receivers once they are reach
   expect(reported(site, false, survivor)).toEqual(ABSENCES);
 });
 
-test("absence alerts that still apply are sent within a minute after the other member returns", async () => {
+test("absence alerts that still apply are sent soon after the other member returns", async () => {
   using site = await siteWith(2);
   const survivor = loseOthers(site);
   await site.until(400);
   for (const member of site.sim.members) member.start();
   site.outage.heal(1);
-  await site.until(400 + 15 + ABSENCE_DOUBT_MS / 1000);
+  await site.until(400 + 15 + 20 + ABSENCE_DOUBT_MS / 1000);
   expect(reported(site, false, survivor)).toEqual(["JobMissed", "deadman"]);
 });
 
@@ -142,3 +148,23 @@ describe.each([
     },
   );
 });
+
+test.each(
+  repeats(
+    [60, 120].flatMap((interval) => [0, 20, 40].map((second) => [interval, second])),
+    3,
+  ),
+)(
+  "a deadman with an interval of %i s pages nobody if the member returns %i s later",
+  async (interval, second) => {
+    using site = await siteWith(2, true, interval);
+    await feed(site, 240);
+    site.requests.length = 0;
+    const away = site.impair("cut", "prometheus", 1);
+    await feed(site, 660 + second);
+    expect(reported(site, true, away)).toContain("deadman");
+    site.outage.heal(1);
+    await feed(site, 950);
+    expect(reported(site, false, away)).toEqual([]);
+  },
+);
