@@ -1,6 +1,6 @@
 /**
  * What the parts of delivery share. `routes/context.ts` and `reconcile/context.ts` add what only
- * the higher layers may see. All three describe one object, whose fields change: never copy it.
+ * the higher layers may see. All three describe one object, whose fields change: never keep a copy.
  */
 
 import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";

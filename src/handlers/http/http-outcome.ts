@@ -2,7 +2,8 @@
  * Classifies HTTP responses as delivery outcomes.
  *
  * A 2xx without an error in its body is a success. 429 lowers the rate limit. 408, 425 and 5xx are
- * retried, honouring `Retry-After`. Every other status is a rejection.
+ * retried, honouring `Retry-After`. Every other status is a rejection, which is retried too, but
+ * makes an escalation skip the contact method at once.
  */
 
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
