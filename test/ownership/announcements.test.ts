@@ -66,7 +66,7 @@ function carry(from: Side, to: Side): number {
 const known = (side: Side): Record<string, string> => Object.fromEntries(side.runners.ofMember(A));
 
 describe("a list of inline topics", () => {
-  test("is announced in full once it is ready, and incrementally afterwards", () => {
+  test("a member announces its inline topics in full at first, and incrementally afterwards", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     a.list.put("main:t:x", "1");
     expect(a.told).toEqual([]);
@@ -80,7 +80,7 @@ describe("a list of inline topics", () => {
     expect(a.told).toEqual([]);
   });
 
-  test("is sent in pages", () => {
+  test("a list of inline topics is sent in pages", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     for (let i = 0; i < 2 * PAGE_MAX + 1; i++) a.list.put(`main:t${i}:x`, "1");
     a.list.ready();
@@ -89,7 +89,7 @@ describe("a list of inline topics", () => {
     expect(a.counts.get("inline_list_repaired")).toBe(0);
   });
 
-  test("is announced again after either member restarts", () => {
+  test("a list of inline topics is announced again after either member restarts", () => {
     const a = new Side(A, B);
     a.list.put("main:t:x", "1");
     a.list.ready();
@@ -105,7 +105,7 @@ describe("a list of inline topics", () => {
     expect(known(b)).toEqual({ "main:u:x": "1" });
   });
 
-  test("that has diverged is repaired at the next sync", () => {
+  test("a list of inline topics that has diverged is repaired at the next sync", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     a.list.put("main:t:x", "1");
     a.list.ready();
@@ -118,7 +118,7 @@ describe("a list of inline topics", () => {
     expect(a.counts.get("inline_list_repaired")).toBe(1);
   });
 
-  test("is sent again if there was no response, but not if the peer rejects the call", () => {
+  test("a list of inline topics is sent again if there was no response, but not if the peer rejects the call", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     a.list.put("main:t:x", "1");
     a.list.ready();
@@ -134,7 +134,7 @@ describe("a list of inline topics", () => {
     expect(a.told).toEqual([]);
   });
 
-  test("is synced to a member that missed more topic removals than the sender remembers", () => {
+  test("a list of inline topics is synced even to a member that missed many removals", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     for (let i = 0; i < WITHDRAWN_KEPT_MAX + 10; i++) a.list.put(`main:t${i}:x`, "1");
     a.list.put("main:stays:x", "1");
@@ -148,7 +148,7 @@ describe("a list of inline topics", () => {
     expect(known(b)).toEqual({ "main:stays:x": "1" });
   });
 
-  test("of a removed member is forgotten", () => {
+  test("the inline topics of a removed member are forgotten", () => {
     const [a, b] = [new Side(A, B), new Side(B, A)];
     a.list.put("main:t:x", "1");
     a.list.ready();
@@ -160,7 +160,7 @@ describe("a list of inline topics", () => {
 });
 
 describe("inline topics of one member", () => {
-  test("are shared with members that have the same handlers, while the topics are open", () => {
+  test("open inline topics are shared with members that have the same handlers", () => {
     const runners = new InlineTopicMembers(A);
     expect(runners.open("t", "1", 0)).toBe("started");
     expect(runners.isShared("t")).toBe(false);
@@ -176,7 +176,7 @@ describe("inline topics of one member", () => {
     expect([runners.isOpen("t"), runners.groupOf("t")]).toEqual([true, [A]]);
   });
 
-  test("beyond the limit are not shared", () => {
+  test("inline topics beyond the limit are not shared", () => {
     const runners = new InlineTopicMembers(A);
     for (let i = 0; i < INLINE_TOPICS_MAX; i++) runners.open(`t${i}`, "1", 0);
     expect(runners.open("one more", "1", 0)).toBe("full");

@@ -31,7 +31,7 @@ test("a returning first owner waits for a member that is slow to connect", async
   expect(cluster.sent()).toEqual([0]);
 });
 
-test("a member that already counts a returning owner does not send an event that the first owner deferred", async () => {
+test("a peer does not send an event that the returning first owner has deferred", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
   first.rpc.tell(third.rpc.id, "refused");
   cluster.silence(DELAY_MS, [first]);
@@ -101,7 +101,7 @@ test("two owners that both sent an event do not wait for each other to send the 
   expect([cluster.sent(first), cluster.sent(second)]).toEqual([[0, 1], [0]]);
 });
 
-test("an event whose state arrived first by topic sync is not mistaken for a repeat of an older event", async () => {
+test("a new event is sent even if its state arrived first by topic sync", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(OK);
   cluster.respond = () => cluster.slowly(500);

@@ -79,7 +79,7 @@ test("changed() is true for an earlier firing that arrives after a later one", a
   expect(cluster.sent()).toEqual([0, 1, 2]);
 });
 
-test("with keep: all, a repeat is not sent even if an owner sees it before the level change", async () => {
+test("a repeat is filtered out even if it reaches an owner before the level change (keep: all)", async () => {
   const handlers = [{ id: "h", match: "changed() == TRUE AND level() >= WARNING", keep: "all" }];
   const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
   await cluster.raise(WARNING);
@@ -107,7 +107,7 @@ test("a recovery on which producers disagree is sent, even if its state arrived 
   expect([cluster.sent(), first.count("kept_for_lead")]).toEqual([[0, 2, 3], 2]);
 });
 
-test("a level change is not dropped as a duplicate of the lead producer's event if the topic had another level in between", async () => {
+test("a return to an earlier level is sent even if the lead producer reported that level before", async () => {
   const { cluster, first, second, third } = await SmallCluster.start();
   await cluster.raise(CRITICAL, [first]);
   third.unreachable.add(first).add(second);
@@ -118,7 +118,7 @@ test("a level change is not dropped as a duplicate of the lead producer's event 
   expect([cluster.sent(), first.count("kept_for_lead")]).toEqual([[0, 2], 0]);
 });
 
-test("an event on which producers disagree is dropped on all owners as soon as a newer one is accepted", async () => {
+test("all owners drop a disputed event as soon as a newer event is accepted", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.raise(CRITICAL, [first]);
   await cluster.raise(CRITICAL, [second]);
@@ -136,7 +136,7 @@ test.each([
   ["for a silence to end", {}, 5_000],
   ["for the receiver", {}, 0],
 ])(
-  "after a duplicate is dropped, the next owner still sends the original event that was waiting %s",
+  "the next owner still sends the original event after its duplicate was dropped (waiting %s)",
   async (_, options, silenceMs) => {
     const handlers = [{ id: "h", ...options }];
     const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });

@@ -31,7 +31,7 @@ describe("the ordering of the events that a member raises", () => {
     expect(placed(events)).toEqual(events.map((one, i) => ({ ...one, previous: previous[i] })));
   });
 
-  test("an out-of-order event is placed after all earlier events, and keeps its data time", () => {
+  test("an out-of-order event is sequenced after all earlier events, and keeps its data time", () => {
     const events = [raised(20, 0), raised(15, 3), raised(20, 0), raised(17, 2), raised(21, 0)];
     const all = placed(events);
     for (let i = 1; i < all.length; i++) {
@@ -45,7 +45,7 @@ describe("the ordering of the events that a member raises", () => {
   test.each([
     ["an out-of-order event", 15],
     ["an event with the same timestamp", 20],
-  ])("%s is placed after a deferred notification of the previous event", (_, second) => {
+  ])("a new event is sequenced after any resend of the previous event (%s)", (_, second) => {
     const [alert, over, again] = placed([raised(20, 3), raised(second, 0), raised(second, 3)]) as [
       AlertEvent,
       AlertEvent,
@@ -62,7 +62,7 @@ describe("the ordering of the events that a member raises", () => {
     }
   });
 
-  test("a higher level with the same timestamp is placed after a deferred notification of the previous event", () => {
+  test("a higher level with the same timestamp is sequenced after any resend of the previous event", () => {
     const [warning, critical] = placed([raised(20, 2), raised(20, 3)]) as [AlertEvent, AlertEvent];
     const late = resendEvent(warning, "a");
     expect(compareStamps(stampOf(late), stampOf(critical))).toBeLessThan(0);
@@ -135,7 +135,7 @@ describe("the ordering of the events that a member raises", () => {
     const started = (last: AlertEvent) =>
       new EventSequencer({ ...ALL_NEW, stateOf: () => stateOf(last) });
 
-    test("events are placed as before the restart if the last stored event is ahead of the clock", () => {
+    test("event order is preserved across a restart, even if the last stored event is ahead of the clock", () => {
       const events = [raised(3_600, 3), raised(90, 0), raised(95, 3)] as const;
       const [last, over, again] = placed(events) as [AlertEvent, AlertEvent, AlertEvent];
       const order = started(last);

@@ -34,7 +34,7 @@ function member(wallMs = NOW, store = new CountingStore(), members = [1, 2]) {
 const raisedAt = (stamps: EventStamps): number => stamps.stamped(sampleAlert).raisedAt ?? 0;
 
 describe("locally raised events", () => {
-  test("get the member's ID and increasing stamps", () => {
+  test("locally raised events get the member's ID and increasing stamps", () => {
     const { stamps, clock } = member();
     const first = stamps.stamped(sampleAlert);
     expect(first).toEqual({ ...sampleAlert, raisedAt: NOW * 1024, raisedBy: memberId(1) });
@@ -110,7 +110,7 @@ describe("locally raised events", () => {
 describe("a stamp from another member", () => {
   const sent = (ms: number) => ({ ...sampleAlert, raisedAt: lastOf(ms), raisedBy: memberId(2) });
 
-  test("is accepted unchanged if it is plausible, without copying the batch", () => {
+  test("a plausible stamp from a peer is accepted unchanged", () => {
     const { stamps } = member();
     const batch = { notices: [], events: [sampleAlert, sent(NOW - 5), sent(NOW + 60_000)] };
     expect(stamps.taken(batch, memberId(2))).toBe(batch);
@@ -118,7 +118,7 @@ describe("a stamp from another member", () => {
     expect(raisedAt(stamps)).toBeGreaterThan(lastOf(NOW + 60_000));
   });
 
-  test("is clamped when it is too far ahead, in events and in forwarded messages, and logged once per minute", () => {
+  test("a peer's stamp that is too far ahead is clamped, with one warning per minute", () => {
     const { stamps, clock, entries } = member();
     const wrong = sent(NOW + 3_600_000);
     const pass = { kind: "pass", event: wrong, handlers: null, failed: [] } as const;
@@ -140,7 +140,7 @@ describe("a stamp from another member", () => {
 });
 
 describe("deleted topics", () => {
-  test("stamps from before a deletion are lower than the deletion's, and later stamps are higher", () => {
+  test("a topic deletion is stamped after all earlier events and before all later ones", () => {
     const { stamps } = member();
     const old = raisedAt(stamps);
     const { atMs, before, by } = stamps.deletion();
@@ -160,14 +160,14 @@ describe("deleted topics", () => {
     expect(raisedAt(stamps)).toBeGreaterThan(lastOf(NOW + 30_000));
   });
 
-  test("a deletion stamped by a clock that is too far ahead applies only to events up to the local time", () => {
+  test("a topic deletion from a clock that is far ahead takes effect at the local time", () => {
     const { stamps } = member();
     const deletion = stamps.remoteDeletion("t", NOW + 3_600_000, memberId(2));
     expect(deletion).toEqual({ before: lastOf(NOW), by: memberId(2), isTrusted: false });
     expect(stamps.counters()["hlc_clamps"]).toBe(1);
   });
 
-  test("after a deletion by a clock that is too far ahead, new events of the topic are stamped later than the deletion", () => {
+  test("new events survive a topic deletion from a clock that is far ahead", () => {
     const { stamps, clock } = member();
     stamps.remoteDeletion("t", NOW + 3_600_000, memberId(2));
     const at = (topic: string) => stamps.stamped({ ...sampleAlert, topic }).raisedAt ?? 0;

@@ -46,28 +46,31 @@ describe("the second owner", () => {
     ["another zone", ["a/x", "b/x", "c/x", "d/y"], 1],
     ["another host if all members are in one zone", ["a/x", "a/x", "a/x", "b/x"], 0],
     ["another host if there are no zones", ["a/", "A/", "a/", "b/"], 0],
-  ] as const)("is on %s", (_what, places, part) => {
-    const rankings = ranked(view(places));
-    for (const topic of TOPICS) {
-      const shared = rankings.of(topic).acting.map((id) => placeOf(places, id)[part]);
-      expect(new Set(shared.map((text) => text?.toLowerCase())).size).toBe(2);
-    }
-  });
+  ] as const)(
+    "the second owner is in a different failure domain from the first (%s)",
+    (_what, places, part) => {
+      const rankings = ranked(view(places));
+      for (const topic of TOPICS) {
+        const shared = rankings.of(topic).acting.map((id) => placeOf(places, id)[part]);
+        expect(new Set(shared.map((text) => text?.toLowerCase())).size).toBe(2);
+      }
+    },
+  );
 
-  test("is chosen by zone without changing the first owner", () => {
+  test("zones affect the choice of the second owner, but not of the first", () => {
     const plain = ranked(view(["a", "b", "c", "d", "e"]));
     const placed = ranked(view(["a/x", "b/x", "c/x", "d/y", "e/z"]));
     for (const topic of TOPICS) expect(placed.of(topic).home[0]).toBe(plain.of(topic).home[0]);
   });
 
-  test("is chosen without regard to zones while any member reports no zone", () => {
+  test("zones are ignored in the choice of owners while any member has no zone", () => {
     const plain = ranked(view(["a", "b", "c", "d"]));
     const mixed = ranked(view(["a/x", "b/x", "c", "d/y"]));
     expect(mixed.places).toBe("");
     for (const topic of TOPICS) expect(mixed.of(topic)).toEqual(plain.of(topic));
   });
 
-  test("is chosen without regard to zones if all members' failure domains differ, or all are the same", () => {
+  test("zones are ignored in the choice of owners if they are all different or all the same", () => {
     for (const places of [
       ["a/", "b/", "c/"],
       ["a/x", "a/x", "a/x"],

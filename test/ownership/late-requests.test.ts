@@ -52,22 +52,25 @@ describe.each([
     ["before the response", undefined, 0],
     ["after the response", SENT, 0],
     ["after a timeout", undefined, TIMEOUT_MS],
-  ])("if the member crashes %s", async (_, outcome, longerMs) => {
-    const { cluster, first, respond } = await overtaken(levels, handler);
-    await cluster.pass(longerMs);
-    if (outcome !== undefined) respond(outcome);
-    first.resume();
-    await cluster.pass(500);
-    expect(await levelsAfterCrash(cluster, [first])).toEqual([OK]);
-  });
+  ])(
+    "the current level is resent after a late request, even if the member crashes (%s)",
+    async (_, outcome, longerMs) => {
+      const { cluster, first, respond } = await overtaken(levels, handler);
+      await cluster.pass(longerMs);
+      if (outcome !== undefined) respond(outcome);
+      first.resume();
+      await cluster.pass(500);
+      expect(await levelsAfterCrash(cluster, [first])).toEqual([OK]);
+    },
+  );
 
-  test("if all members crash", async () => {
+  test("the current level is resent after a late request, even if all members crash", async () => {
     const { cluster, first } = await overtaken(levels, handler);
     first.resume();
     expect(await levelsAfterCrash(cluster, cluster.members)).toEqual([OK]);
   });
 
-  test("only once, however often the member crashes", async () => {
+  test("the current level is resent only once after a late request, however often the member crashes", async () => {
     const { cluster, first } = await overtaken(levels, handler);
     first.resume();
     expect(await levelsAfterCrash(cluster, [first])).toEqual([OK]);
@@ -86,7 +89,7 @@ describe.each([
     ["if it times out", ["timeout", "reports"]],
     ["if the member crashes before the response", ["crash"]],
     ["if the member crashes after the response", ["response", "crash"]],
-  ])("%s", async (_, steps) => {
+  ])("a late group message is corrected (%s)", async (_, steps) => {
     const { cluster, first, second, third } = await SmallCluster.start({ handlers: [handler] });
     await cluster.raise(CRITICAL);
     for (const level of levelsOfOther) await cluster.raise(level, undefined, { id: "other" });
@@ -158,14 +161,14 @@ describe("a restarted member sends no duplicate", () => {
     return cluster.sent().slice(before);
   }
 
-  test("if its last request had ended", async () => {
+  test("a restarted member sends no duplicate if its last request had finished", async () => {
     const { cluster, first } = await SmallCluster.start();
     await cluster.raise(WARNING);
     await cluster.pass(500);
     expect(await sentAfterKill(cluster, first, [CRITICAL, OK])).toEqual([1, 2]);
   });
 
-  test("if its last request had ended after a pause without a takeover", async () => {
+  test("a restarted member sends no duplicate of a request that finished during a short pause", async () => {
     const { cluster, first } = await SmallCluster.start();
     cluster.respond = () => cluster.slowly(1_000);
     await cluster.raise(WARNING);
@@ -177,7 +180,7 @@ describe("a restarted member sends no duplicate", () => {
     expect(await sentAfterKill(cluster, first, [CRITICAL, OK])).toEqual([1, 2]);
   });
 
-  test("if the other members have only repeated its request in flight", async () => {
+  test("a restarted member sends no duplicate if its peers have already repeated its last request", async () => {
     const { cluster, first } = await SmallCluster.start();
     cluster.respond = hang;
     await cluster.raise(WARNING);

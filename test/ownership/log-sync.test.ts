@@ -42,7 +42,7 @@ function started(delayMs = 10_000) {
 }
 
 describe("after a start with a member table in which all other members have left", () => {
-  test("sends wait for a limited time, because those members may have returned", () => {
+  test("a starting member waits briefly before sending, even if all peers had left", () => {
     const { pulls, runTo } = started();
     expect(pulls.isShut).toBe(true);
     pulls.openIfAllowed();
@@ -53,7 +53,7 @@ describe("after a start with a member table in which all other members have left
     expect(pulls.isShut).toBe(false);
   });
 
-  test("a member that connects is asked for its log, and its response releases the sends", () => {
+  test("a starting member begins to send once a peer has returned its notification log", () => {
     const { world, asked, pulls } = started();
     world.linked = true;
     pulls.linked(OTHER, false);
@@ -71,7 +71,7 @@ describe("after a start with a member table in which all other members have left
 });
 
 test.each(["a stall", "a membership change and a stall"])(
-  "after %s, sends wait half of the takeover delay for a member to reconnect",
+  "sends wait half of the takeover delay for a member to reconnect (after %s)",
   (cause) => {
     const { world, pulls, runTo } = started(6_000);
     runTo(20_000);

@@ -154,7 +154,7 @@ test("a backlog that another member has evaluated is not published, but newer po
   expect(published.map(({ time }) => time.ms / 1000)).toEqual([100, 110]);
 });
 
-test("a backlog older than this member's own state is published, because its write was not acknowledged", () => {
+test("a backlog is published even if it is older than the member's own state", () => {
   const { published, raise } = started(100, 0);
   raise([90, 3], [100, 0]);
   expect(published.map(({ time }) => time.ms / 1000)).toEqual([90, 100]);

@@ -180,7 +180,7 @@ describe("a standalone member", () => {
     return { clock, store, site: new Site(clock, member, member, store, boot) };
   }
 
-  test("accepts and sends at once, and leaves nothing on disk but the completion", async () => {
+  test("a standalone member sends an event at once, and stores only its completion", async () => {
     const { site, store } = alone();
     site.service.publish(alert("a"), "cluster");
     await site.service.settled();
@@ -192,7 +192,7 @@ describe("a standalone member", () => {
     expect(site.count("primary-handle-count")).toBe(1);
   });
 
-  test("sends duplicate and older events too, because no other member can have raised them", async () => {
+  test("a standalone member also sends duplicate and older events", async () => {
     const { site } = alone();
     for (const ms of [5, 5, 3]) site.service.publish(alert("a", ms), "cluster");
     await promises();
@@ -240,7 +240,7 @@ describe("a standalone member", () => {
     expect(store.table(pendingAlerts).count()).toBe(0);
   });
 
-  test("events that are sent during a disk write are never stored, and `settled` waits for the others", async () => {
+  test("an event that is sent while a disk write is under way is never stored", async () => {
     const store = new SlowStore();
     const { site } = alone(store);
     site.outcome = undefined;
@@ -426,7 +426,7 @@ describe("a standalone member", () => {
       return { clock, site, stored };
     }
 
-    test("are written together after the removal delay", async () => {
+    test("settled events are removed from disk together after a delay", async () => {
       const { clock, stored } = await twoSettled();
       clock.advance(REMOVAL_WAIT_MS - 3);
       expect(await stored()).toEqual(["a", "b", "c"]);
@@ -434,20 +434,20 @@ describe("a standalone member", () => {
       expect(await stored()).toEqual(["c"]);
     });
 
-    test("are written at once together with a new event", async () => {
+    test("settled events are removed from disk along with the next write of a new event", async () => {
       const { site, stored } = await twoSettled();
       site.service.publish(alert("d"), "local");
       expect(await stored()).toEqual(["c", "d"]);
     });
 
-    test("are written at once when their topic is deleted", async () => {
+    test("settled events are removed from disk at once when their topic is deleted", async () => {
       const { site, stored } = await twoSettled();
       site.service.forgetTopic("t");
       // The send that is under way ends first.
       expect(await stored()).toEqual(["c"]);
     });
 
-    test("are written when the member stops", async () => {
+    test("settled events are removed from disk when the member stops", async () => {
       const { site, stored } = await twoSettled();
       site.service.sendFinished(site.sends[2]?.ticket ?? 0, { kind: "done" });
       await site.service.close();
@@ -629,7 +629,7 @@ describe("two members", () => {
     expect(first.sends.length).toBe(1);
   });
 
-  test("deferring an event also defers the newer ones, but an older resend is still sent", async () => {
+  test("deferring an event also defers the newer events of its alert", async () => {
     const { first } = await linked();
     first.outcome = undefined;
     for (const ms of [20, 30]) first.service.publish(alert("a", ms), "cluster");
@@ -672,7 +672,7 @@ describe("on real sockets", () => {
     return all;
   }
 
-  test("200 events raised on both of two members are sent 200 times, by the first owner", async () => {
+  test("the first owner sends each of 200 events once when two members raise them all", async () => {
     const all = await sites(2);
     for (let i = 0; i < 200; i++) {
       for (const { site } of all) site.service.publish(alert(`id${i % 7}`, i), "cluster");

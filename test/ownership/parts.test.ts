@@ -15,7 +15,7 @@ import { sized } from "#test/support/full.ts";
 import { sampleAlert } from "./sample-alert.ts";
 
 describe("the timer heap", () => {
-  test("runs timers in order of time, then of creation, and skips cancelled ones", () => {
+  test("the timer heap runs timers in order of time, then of creation, and skips cancelled ones", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(50), fc.boolean()), { maxLength: 200 }), (plan) => {
         const heap = new TimerHeap();
@@ -37,7 +37,7 @@ describe("the timer heap", () => {
     );
   });
 
-  test("runs a due timer that another timer sets, and keeps those that are not due", () => {
+  test("the timer heap runs a due timer that another timer sets, and keeps those that are not due", () => {
     const heap = new TimerHeap();
     const ran: string[] = [];
     heap.set(1, () => {
@@ -57,7 +57,7 @@ describe("the output queue", () => {
   const batch = { kind: "batch", number: 1, to: memberId(2) } as const;
   const told: Output = { ...batch, batch: { notices: [], events: [] } };
 
-  test("messages to other members go after the first sends, and before all other outputs", () => {
+  test("the output queue orders peer messages after the first sends and before all other outputs", () => {
     const order = (waiting: readonly Output[]): readonly string[] => {
       const outputs = new Outputs();
       for (const output of waiting) outputs.push(output);
@@ -217,7 +217,7 @@ describe("the completion table", () => {
     { maxLength: 60 },
   );
 
-  test("converges to the same entries and digest for any order of merges, including duplicates", () => {
+  test("the completion table converges to the same entries and digest for any order of merges, including duplicates", () => {
     fc.assert(
       fc.property(entries, fc.nat(), (all, turn) => {
         const a = new Completions();
@@ -279,7 +279,7 @@ describe("the log sync gate", () => {
   const [a, b] = [memberId(1), memberId(2)];
   const nobodyGone = () => false;
 
-  test("opens when all live members have responded", () => {
+  test("sending is allowed once all live members have answered the log sync", () => {
     const gate = new LogSyncGate();
     gate.shut({ until: 100, expect: [a, b], extend: true });
     gate.answered(a);
@@ -288,14 +288,14 @@ describe("the log sync gate", () => {
     expect(gate.isShut).toBe(false);
   });
 
-  test("after a start, waits only briefly for the other members once one has responded", () => {
+  test("a starting member waits only briefly for further peers once one has answered the log sync", () => {
     const gate = new LogSyncGate();
     gate.shut({ until: 5000, expect: [a, b], extend: true, afterFirstMs: 1000 });
     gate.heard(100);
     expect(gate.until).toBe(1100);
   });
 
-  test("extends its deadline for a new reason, but not for a flapping connection", () => {
+  test("the wait for the log sync is extended for a new reason, but not for a flapping connection", () => {
     const gate = new LogSyncGate();
     gate.shut({ until: 100, expect: [a], extend: true });
     gate.shut({ until: 500, expect: [b], extend: false });
@@ -336,7 +336,7 @@ describe("owner liveness", () => {
     ["dead", true, "gone_dead_refused"],
     ["dead", false, undefined],
   ] as const)(
-    "a member that is %s with crash evidence %p is immediately classified as %p",
+    "an owner counts as gone at once only if it left or has provably crashed (status: %s, crash evidence: %p, result: %p)",
     (status, evidence, expected) => {
       expect(reason(new OwnerLiveness(1000), view(status, evidence), 0)).toBe(expected);
     },

@@ -30,7 +30,7 @@ function queued(): PendingEvent {
 }
 
 describe("a HOLD whose batch failed", () => {
-  test("is resent without waiting for the next periodic HOLD", () => {
+  test("a hold message is resent promptly after its batch fails", () => {
     const queue = new PeerQueue();
     queue.addMessage(HOLD);
     expect(kinds(queue.take(PEER, 1, 0))).toEqual(["hold"]);
@@ -40,7 +40,7 @@ describe("a HOLD whose batch failed", () => {
     expect(kinds(queue.take(PEER, 2, 10 + RESEND_MIN_MS))).toEqual(["hold"]);
   });
 
-  test("is replaced by a newer one", () => {
+  test("a newer hold message replaces one whose batch failed", () => {
     const queue = new PeerQueue();
     queue.addMessage({ ...HOLD, queued: true });
     queue.take(PEER, 1, 0);
@@ -49,7 +49,7 @@ describe("a HOLD whose batch failed", () => {
     expect(queue.take(PEER, 2, RESEND_MIN_MS)?.notices).toEqual([HOLD]);
   });
 
-  test("is not resent if its send has finished meanwhile, even if the DONE was delivered first", () => {
+  test("a failed hold message is dropped if its notification has been sent meanwhile", () => {
     const queue = new PeerQueue();
     queue.addMessage(HOLD);
     queue.take(PEER, 1, 0);
@@ -60,7 +60,7 @@ describe("a HOLD whose batch failed", () => {
     expect(queue.isIdle).toBe(true);
   });
 
-  test("is retried alone if its batch was rejected, and dropped if it is rejected alone", () => {
+  test("a hold message from a rejected batch is retried alone once", () => {
     const queue = new PeerQueue();
     queue.addMessage(HOLD);
     queue.addMessage({ ...HOLD, id: "other" });
@@ -75,7 +75,7 @@ describe("peer messages in quick succession", () => {
   const queue = new PeerQueue();
   queue.addMessage(DONE);
 
-  test("the first is sent at once, and the following ones are batched with a single wake-up", () => {
+  test("the first peer message is sent at once, and the following ones are batched", () => {
     expect(kinds(queue.take(PEER, 1, 0))).toEqual(["done"]);
     queue.addMessage(DONE);
     queue.addMessage(DONE);
@@ -84,7 +84,7 @@ describe("peer messages in quick succession", () => {
     expect(kinds(queue.take(PEER, 2, MESSAGE_BATCH_DELAY_MS))).toEqual(["done", "done"]);
   });
 
-  test("they are sent early along with an event, or when the member closes", () => {
+  test("batched peer messages are sent early along with an event, or at shutdown", () => {
     const event = queued();
     queue.addMessage(DONE);
     queue.addEvent(event);
@@ -96,13 +96,13 @@ describe("peer messages in quick succession", () => {
 });
 
 describe("an event that is settled before it is forwarded", () => {
-  test("is still forwarded, because the other owner needs the alert's state", () => {
+  test("a settled event is still forwarded, because the other owner needs the alert's state", () => {
     const queue = new PeerQueue();
     queue.addEvent(queued());
     expect(queue.take(PEER, 1, 0)?.events).toEqual([sampleAlert]);
   });
 
-  test("is not forwarded if its queued copy was cancelled", () => {
+  test("a settled event is not forwarded if its queued copy was cancelled", () => {
     const queue = new PeerQueue();
     const held = queued();
     queue.addEvent(held);
@@ -111,7 +111,7 @@ describe("an event that is settled before it is forwarded", () => {
     expect(queue.isIdle).toBe(true);
   });
 
-  test("is dropped and counted when the queue is full, while unsettled events are kept", () => {
+  test("a full peer queue drops settled events, and keeps unsettled ones", () => {
     const queue = new PeerQueue();
     const [settled, open] = [queued(), queued()];
     open.settled = false;

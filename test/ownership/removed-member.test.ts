@@ -61,7 +61,7 @@ test("a re-added member takes back the events that it handed off, and each is se
   expect(cluster.sent(first)).toEqual([0, 2, 3, 4, 5]);
 });
 
-test("events that a re-added member deferred while it was removed do not cancel the cluster's events", async () => {
+test("the deferred events of a re-added member do not cancel the cluster's events", async () => {
   const { cluster, first, flap, cutOff, remove, add } = await start();
   cutOff();
   await flap(4);

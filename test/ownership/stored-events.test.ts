@@ -43,7 +43,7 @@ describe("an inline topic", () => {
   const inline = "main:task:alert2";
   const renumbered = "main:task:alert3";
 
-  test("that is renumbered resumes the events that were stored under its old name", async () => {
+  test("a renumbered inline topic resumes the events that were stored under its old name", async () => {
     const { cluster, first } = await SmallCluster.start({ size: 1, inline });
     cluster.respond = hang;
     for (const level of [CRITICAL, OK, WARNING]) await cluster.raise(level);
@@ -56,7 +56,7 @@ describe("an inline topic", () => {
     expect(cluster.sent()).toEqual([0, 0, 1, 2]);
   });
 
-  test("that is renumbered does not resume the events that the other owners have sent", async () => {
+  test("a renumbered inline topic skips the events that other owners have sent", async () => {
     const { cluster, third } = await SmallCluster.start({ inline });
     cluster.respond = () => cluster.slowly(1_000);
     for (const level of [CRITICAL, OK, WARNING, OK]) await cluster.raise(level);
@@ -73,7 +73,7 @@ describe("an inline topic", () => {
     ["no member has sent", false],
     ["another member has sent", true],
   ])(
-    "sends an alert exactly once if it is known from the named topic and %s",
+    "an inline handler sends an alert that it learns from the named topic exactly once (which %s)",
     async (_, isSent) => {
       const { cluster, first, second } = await SmallCluster.start({ size: 2, inline });
       await first.kill();
@@ -86,7 +86,7 @@ describe("an inline topic", () => {
     },
   );
 
-  test("that still has its old number does not send a backlog that the other members have sent", async () => {
+  test("a member that missed a topic's renumbering skips a backlog that its peers have sent", async () => {
     const { cluster, first, second, third } = await SmallCluster.start({ inline });
     await third.kill();
     for (const member of [first, second]) member.renumber(renumbered);
@@ -99,7 +99,7 @@ describe("an inline topic", () => {
     expect([cluster.sent(), third.pending]).toEqual([[0, 1], 0]);
   });
 
-  test("shares its locally stored events with a member that has opened the topic since", async () => {
+  test("a member shares its stored events with a peer that has since opened the same inline topic", async () => {
     const { cluster, first, second } = await SmallCluster.start({ size: 2 });
     first.openTask(inline);
     await cluster.pass(1_000);

@@ -86,11 +86,11 @@ const others = (times: readonly number[], holder: number): number[] =>
   times.filter((_, rank) => rank !== holder);
 
 describe("three owners", () => {
-  test("wait according to their rank if no owner is sending the alert", () => {
+  test("owners wait according to their rank before they take over an alert", () => {
     expect(dues(() => {}, 100)).toEqual([100, 100 + DELAY_MS, 100 + 2 * DELAY_MS]);
   });
 
-  test("honor a pause that a receiver requested from one of them, however long that member has been silent", () => {
+  test("all owners honor a pause that the receiver requested from one of them", () => {
     const pausedUntil = 100 + 20 * DELAY_MS;
     const times = dues((lane) => {
       heldBy(0, 100)(lane);
@@ -100,7 +100,7 @@ describe("three owners", () => {
   });
 
   test.each([0, 1, 2])(
-    "keep their order while waiting for the owner of rank %i, whose HOLD has just arrived",
+    "owners keep their takeover order while one of them is sending (sender's rank: %i)",
     (holder) => {
       const silent = 100 + DELAY_MS / HOLDS_PER_DELAY;
       const times = dues(heldBy(holder, 100), 100);
@@ -109,7 +109,7 @@ describe("three owners", () => {
   );
 
   test.each([0, 1, 2])(
-    "do not wait for a holder of rank %i that has long been silent when the event arrives",
+    "owners do not wait for a sender that has long been silent (sender's rank: %i)",
     (holder) => {
       const received = 100 + 10 * DELAY_MS;
       const wanted = [received, received + DELAY_MS, received + 2 * DELAY_MS];
@@ -118,7 +118,7 @@ describe("three owners", () => {
     },
   );
 
-  test("give a higher-ranked owner that has just requested the log a grace period to start sending", () => {
+  test("a higher-ranked owner that has just requested the log gets a grace period to start sending", () => {
     const due = 100 + DELAY_MS;
     const early = dues(() => {}, 100, [{ rank: 0, at: due - 2 * GRACE_MS }]);
     expect(early).toEqual([100, due, due + DELAY_MS]);
@@ -128,7 +128,7 @@ describe("three owners", () => {
     expect(later).toEqual([100, due, due + DELAY_MS]);
   });
 
-  test("do not extend the grace period for an owner that requests the log repeatedly", () => {
+  test("repeated log requests do not extend an owner's grace period", () => {
     const questions = Array.from({ length: 20 }, (_, i) => ({ rank: 0, at: 100 + i * DELAY_MS }));
     const due = 100 + DELAY_MS;
     const grace = GRACE_MS;

@@ -83,7 +83,7 @@ describe("a task that starts again without its state", () => {
   }
   const named = ADDRESSES.filter((to) => to !== "inline");
 
-  test("notifies every receiver again if the condition still holds", () => {
+  test("a task that restarts without its state notifies every receiver again if the condition still holds", () => {
     const site = redefined(1);
     expect(site.histories()).toEqual(all("++", named));
     site.recover();
@@ -91,7 +91,7 @@ describe("a task that starts again without its state", () => {
     expectResolved(site, all("++-", named));
   });
 
-  test("resolves the alert if the condition no longer holds", () => {
+  test("a task that restarts without its state resolves the alert if the condition has cleared", () => {
     expectResolved(redefined(0), all("+-", named));
   });
 });

@@ -210,7 +210,7 @@ describe("keys", () => {
   const key1 = new Uint8Array(32).fill(1);
   const key2 = new Uint8Array(32).fill(2);
 
-  test("a rolling rotation never makes anybody dead or suspect", () => {
+  test("a rolling key rotation never makes a member suspect or dead", () => {
     const cluster = new GossipCluster(5, { keys: [key1] });
     cluster.form();
     let changes = 0;
@@ -246,7 +246,7 @@ describe("a profile change", () => {
       swim.entry(cluster.at(0).swim.id).profile.roles.at(-1).startsWith("padding"),
     ).length;
 
-  test("reaches all members within 400 ms", () => {
+  test("a change of a member's profile reaches all members within 400 ms", () => {
     const cluster = new GossipCluster(10);
     cluster.form();
     cluster.run(5_000);
@@ -255,7 +255,7 @@ describe("a profile change", () => {
     expect(informed(cluster)).toBe(10);
   });
 
-  test("goes by TCP if it is too large for a datagram", () => {
+  test("a change of a member's profile goes by TCP if it is too large for a datagram", () => {
     const cluster = new GossipCluster(3, { options: { packetMax: 508 } });
     cluster.form();
     cluster.run(2_000);

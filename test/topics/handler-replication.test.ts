@@ -126,7 +126,7 @@ const digests = (sites: Sites): Set<string> =>
   new Set(sites.all.map(({ replication }) => replication.digest));
 
 describe("a full disk", () => {
-  test("rejects every edit, even a repeated one, and changes nothing", async () => {
+  test("a member with a full disk rejects every handler edit, and changes nothing", async () => {
     const sites = new Sites(1);
     const { replication, store } = sites.site(1);
     await replication.create(spec("old"), false);
@@ -142,7 +142,7 @@ describe("a full disk", () => {
     expect(again.ids).toEqual(["t/new", "t/old"]);
   });
 
-  test("on an owner is reported to the handler's creator, and the owner stores the handler once it has space", async () => {
+  test("a handler's creator is told when an owner cannot store the handler on its full disk", async () => {
     const sites = new Sites(2);
     await sites.link();
     const makeRoom = fill(sites.site(2));
@@ -279,7 +279,7 @@ describe("the check that all owners are alive", () => {
     ["suspect", "suspect"],
     ["alive", "suspect"],
   ] as const)(
-    "every edit is rejected while an owner is %s, and the error shows the status %s",
+    "every handler edit is rejected while an owner is unavailable (status: %s, shown as %s)",
     async (status, shown) => {
       const sites = new Sites(3);
       await sites.site(1).replication.create(spec("h"), false);
@@ -297,7 +297,7 @@ describe("the check that all owners are alive", () => {
     },
   );
 
-  test("a forced edit skips the check, and the absent owner gets the edit when it returns", async () => {
+  test("a forced edit succeeds while an owner is down, and reaches that owner later", async () => {
     const sites = new Sites(3);
     sites.site(3).member.reachable = false;
     expect(await sites.site(1).replication.create(spec("h"), true)).toEqual({ kind: "done" });
@@ -424,7 +424,7 @@ describe("repair", () => {
 });
 
 describe("joining and leaving", () => {
-  test("a join merges handlers, the cluster's version wins a conflict, and the replaced one is logged without its content", async () => {
+  test("the cluster's version of a handler wins a conflict with a joining member", async () => {
     const sites = new Sites(1);
     const other = new Site(sites.network.add(2), sites.clock);
     sites.all.push(other);
@@ -541,7 +541,7 @@ describe("joining and leaving", () => {
 });
 
 describe("a member that was added", () => {
-  test("is awaited until its handler table equals that of the member that added it", async () => {
+  test("adding a member waits until its handlers are in sync", async () => {
     const sites = new Sites(2);
     const [a, b] = [sites.site(1), sites.site(2)];
     b.member.reachable = false;
@@ -560,7 +560,7 @@ describe("a member that was added", () => {
     expect(synced).toContain(memberId(2));
   });
 
-  test("is no longer awaited after the timeout", async () => {
+  test("adding a member stops waiting for the handler sync after a timeout", async () => {
     const sites = new Sites(2);
     sites.site(2).member.reachable = false;
     const equal = sites.site(1).replication.untilEqual(memberId(2), 500);

@@ -153,7 +153,7 @@ describe("a deletion", () => {
   });
 
   test.each([5_000, -5_000])(
-    "removes earlier events, even if their member's clock was %i ms ahead",
+    "a topic deletion removes earlier events, even from a member whose clock is ahead (%i ms)",
     async (skew) => {
       const { a, b, link } = sites(skew);
       b.take(b.raise("old"));
@@ -165,7 +165,7 @@ describe("a deletion", () => {
     },
   );
 
-  test("is not undone by the state of a member that was away", async () => {
+  test("a topic deletion is not undone by the state of a member that was away", async () => {
     const { a, b, link } = sites(0);
     const event = b.raise("old");
     for (const site of [a, b]) site.take(event);
@@ -180,7 +180,7 @@ describe("a deletion", () => {
     expect(b.ids).toEqual([]);
   });
 
-  test("is remembered across a restart", async () => {
+  test("a topic deletion is remembered across a restart", async () => {
     const { a } = sites(0);
     const event = a.raise("old");
     await a.replication.deleteTopic("t");
@@ -196,7 +196,7 @@ describe("a deletion", () => {
     for (const site of [a, b]) expect(site.take({ ...sampleAlert, id: "old release" })).toBe(true);
   });
 
-  test("on a standalone member leaves no tombstone, and later events are accepted", async () => {
+  test("a topic deletion on a standalone member leaves no tombstone", async () => {
     const member = new FakeNetwork().add(1);
     const site = new Site(member, 0);
     site.take(site.raise("a"));

@@ -107,7 +107,7 @@ test("a member that does not own a topic reads all of its alerts in pages", asyn
 describe("alerts of a script", () => {
   const topic = "main:disk:alert2";
 
-  test("are known to members that do not run its task", async () => {
+  test("a script's alerts are visible on members that do not run the task", async () => {
     const { a, b } = pair();
     b.states.mergeState(topic, { ...state("x", 9), details: "all of it", tags: { host: "h" } });
     const time = { ms: 5, ns: 7 };
@@ -121,7 +121,7 @@ describe("alerts of a script", () => {
     expect(await a.reads.events("main:other:alert2", OK)).toBeUndefined();
   });
 
-  test("are read from the member that runs its task now", async () => {
+  test("a script's alerts are read from the member that currently runs the task", async () => {
     const { a, b } = pair();
     a.states.mergeState(topic, state("x", 1, CRITICAL));
     a.states.mergeState(topic, state("y", 3, CRITICAL));
@@ -136,7 +136,7 @@ describe("alerts of a script", () => {
     expect(await a.reads.event(topic, "y")).toMatchObject({ level: CRITICAL });
   });
 
-  test("are unknown while no member runs its task, and return when one does", async () => {
+  test("a script's alerts are hidden while no member runs the task", async () => {
     const { a, b, clock } = pair();
     a.states.mergeState(topic, state("x", 1, CRITICAL));
     b.states.mergeState(topic, state("y", 2, CRITICAL));
@@ -151,7 +151,7 @@ describe("alerts of a script", () => {
     expect(await a.reads.events(topic, OK)).toHaveLength(2);
   });
 
-  test("are read locally while the other members run an earlier release", async () => {
+  test("a script's alerts are read locally while the other members run an earlier release", async () => {
     const { a, b } = pair();
     a.states.mergeState(topic, state("x", 1));
     b.member.answerers.set("read-topics", () => Promise.reject(new Error("read of unknown kind")));
@@ -160,7 +160,7 @@ describe("alerts of a script", () => {
 });
 
 describe("before a task starts", () => {
-  test("another member's states are copied, once for all tasks that start together", async () => {
+  test("a member copies its peer's alert states once for all tasks that start together", async () => {
     const { a, b, clock } = pair();
     b.states.mergeState("t", state("x", 1));
     await a.sync.refresh();
@@ -174,7 +174,7 @@ describe("before a task starts", () => {
     expect(a.states.events("t", OK)).toHaveLength(2);
   });
 
-  test("an unresponsive member delays the start by a second", async () => {
+  test("an unresponsive member delays a task's start by one second", async () => {
     const { a, b, clock } = pair();
     b.member.answerers.set("digest-topics", () => new Promise(() => {}));
     let isOver = false;
@@ -191,7 +191,7 @@ describe("before a task starts", () => {
 });
 
 describe("states of two members", () => {
-  test("are equal after both have synced, whatever each had before", async () => {
+  test("two members have equal alert states after a sync, whatever each had before", async () => {
     const states = fc.array(
       fc.record({
         topic: fc.constantFrom("t", "u", "ü"),
@@ -342,11 +342,11 @@ describe("a large topic of which a few alerts have changed", () => {
     return { a, b, fetched };
   }
 
-  test("transfers only a few states for each change", async () => {
+  test("a sync of a large topic transfers only a few states for each changed alert", async () => {
     expect(await outdated().fetched()).toBeLessThan(10 * CHANGES);
   });
 
-  test("is also synced with a member that ignores the fine checksums", async () => {
+  test("a large topic is also synced with a member that ignores fine-grained checksums", async () => {
     const { b, fetched } = outdated();
     const serve = b.member.answerers.get("sync-topic");
     b.member.handle("sync-topic", (from, request) => serve(from, { ...request, fine: undefined }));
@@ -354,7 +354,7 @@ describe("a large topic of which a few alerts have changed", () => {
   });
 
   test.each(["", "AAAA", "not Base64", "A".repeat(32 * 21_846)])(
-    "is not compared with invalid checksums, case %#",
+    "a sync request with invalid checksums is rejected (case %#)",
     (fine) => {
       const request = { topic: "t", buckets: [], after: "", fine };
       expect(() => syncTopic.parseRequest(request)).toThrow("fine: ");
@@ -365,7 +365,7 @@ describe("a large topic of which a few alerts have changed", () => {
 describe("an alert that was resolved days ago", () => {
   const DAY_S = 24 * 60 * 60;
 
-  test("does not reappear on a member that has forgotten it, even if other states differ", async () => {
+  test("a sync does not bring back a long-resolved alert that a member has forgotten", async () => {
     const { a, b } = pair();
     const ids = Array.from({ length: 2_000 }, (_, i) => `e${i}`);
     const other = ids.find((id) => id !== "e0" && bucketOf(id) === bucketOf("e0")) ?? "";
@@ -375,7 +375,7 @@ describe("an alert that was resolved days ago", () => {
     expect(a.states.events("t", OK)?.map(({ id }) => id)).toEqual([other]);
   });
 
-  test("is remembered until a member that still shows it as firing has learned of the recovery", async () => {
+  test("a resolved alert is remembered until every member has learned of the recovery", async () => {
     const { a, b, clock } = pair();
     clock.advance(1_000);
     a.states.mergeState("t", state("i", -2 * DAY_S, OK));
@@ -394,7 +394,7 @@ describe("an alert that was resolved days ago", () => {
 });
 
 describe("an event whose state was synced before it arrived", () => {
-  test("still counts as a change from the previous level", () => {
+  test("an event still counts as a level change if its state arrived earlier by sync", () => {
     const topics = new TopicTable(NULL_TOPIC_STORE);
     topics.merge("t", state("i", 1, 1));
     topics.merge("t", state("i", 2, 3));
@@ -466,7 +466,7 @@ describe("digests", () => {
   const topicChecksum = (states) => new HashedStates(states).topicChecksum(0);
   const bucketChecksums = (states) => new HashedStates(states).bucketChecksums(0);
 
-  test("match those that earlier releases compute", () => {
+  test("topic digests match those that earlier releases compute", () => {
     const states = [state("a", 1), state("b", 2), state("c", 3)];
     expect([topicChecksum([]), topicChecksum(states)]).toEqual(["0", "291c0caa37cd1f50"]);
     expect(bucketChecksums(states).flatMap((sum, i) => (sum ? `${i} ${sum}` : []))).toEqual([
@@ -476,7 +476,7 @@ describe("digests", () => {
     ]);
   });
 
-  test("are unchanged when earlier hashes are reused", () => {
+  test("topic digests stay the same when cached hashes are reused", () => {
     const all = Array.from({ length: 12 }, (_, i) => state(`id${i % 6}`, i));
     fc.assert(
       fc.property(fc.shuffledSubarray(all), fc.shuffledSubarray(all), (before, after) => {
@@ -486,7 +486,7 @@ describe("digests", () => {
     );
   });
 
-  test("do not depend on order, and differ if a state differs", () => {
+  test("topic digests depend on the states, but not on their order", () => {
     const states = [state("a", 1), state("b", 2), state("c", 3)];
     expect(topicChecksum(states.toReversed())).toBe(topicChecksum(states));
     const changed = states.map((one) => (one.id === "b" ? state("b", 2, 1) : one));

@@ -84,7 +84,7 @@ test.each([
   [`"host" == 'a' AND level() >= WARNING AND hour(now()) < 6`, false],
   // Holds for no event, whoever looks.
   ["level() == 'CRITICAL'", false],
-])("the match %s requires the capability to match on fields: %p", (match, isNew) => {
+])("only a match on fields requires the field-matching capability (%s: %p)", (match, isNew) => {
   const problem = missingCapabilityError([member(2, CAPABILITY_COUNT_WITH_ZONES)], () =>
     handlerCapabilities(handler({ match })),
   );

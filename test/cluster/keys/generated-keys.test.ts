@@ -45,7 +45,7 @@ const asOlderRelease = (member: LiveMember) =>
   member.rpc.forget("join-key", "join-encrypted", "sync-key");
 
 describe("member add", () => {
-  test("creates a key that survives a restart, and sends neither the key nor the token", async () => {
+  test("adding a member creates a persistent key without exposing the key or the token", async () => {
     const [a, b] = await start(2);
     b.tokens = new JoinTokens(true, systemClock, new SystemRandom());
     expect(stateOf(a).key).toBeNull();
@@ -63,20 +63,20 @@ describe("member add", () => {
     for (const secret of [key, token]) expect(a.net.captured.join()).not.toContain(secret);
   });
 
-  test("fails if the token was issued by another member", async () => {
+  test("adding a member fails with a token that another member issued", async () => {
     const [a, b, c] = await start(3);
     const added = a.cluster.add(c.rpcAddress, b.tokens.issue().token);
     await expect(added).rejects.toThrow("the token was rejected");
     expect([stateOf(c).key, a.sees(c)]).toEqual([null, undefined]);
   });
 
-  test("of several members at once gives all of them the same key", async () => {
+  test("members that are added at the same time all get the same key", async () => {
     const [a, ...others] = await start(4);
     await Promise.all(others.map((other) => a.cluster.add(other.rpcAddress)));
     expect(await agreed(members)).not.toBeNull();
   });
 
-  test("of an older release is rejected by an encrypted cluster until encryption is off", async () => {
+  test("a member of an older release can be added only after encryption is turned off", async () => {
     const [a, b, old] = await start(3);
     asOlderRelease(old);
     await a.cluster.add(b.rpcAddress);
@@ -87,7 +87,7 @@ describe("member add", () => {
     expect(await agreed(members)).toBeNull();
   });
 
-  test("of an older release as the first peer forms an unencrypted cluster, which stays unencrypted", async () => {
+  test("a cluster whose first peer runs an older release stays unencrypted", async () => {
     const [a, b, old] = await start(3);
     asOlderRelease(old);
     await a.cluster.add(old.rpcAddress);
@@ -114,7 +114,7 @@ test("a standalone member that needs a token ignores gossip until it is added", 
 });
 
 describe("a key rotation", () => {
-  test("follows a removal, and the removed member can be added again", async () => {
+  test("removing a member rotates the key, and the member can be added again", async () => {
     const [a, b, c] = await form(3);
     const before = stateOf(a).key;
     await a.cluster.remove(c.id);
@@ -132,14 +132,14 @@ describe("a key rotation", () => {
   test.each([
     ["one member", 0],
     ["two members", 1],
-  ])("that is requested twice at once on %s ends with one new key", async (_, second) => {
+  ])("two simultaneous key rotations end with one new key (requested on %s)", async (_, second) => {
     const all = await form(3);
     const before = stateOf(all[0]).key;
     await Promise.all([all[0], all[second]].map(({ cluster }) => cluster.setEncryption(true)));
     expect([null, before]).not.toContain(await agreed(all));
   });
 
-  test("happens when a member removes itself", async () => {
+  test("the key is rotated when a member removes itself", async () => {
     const [a, b, c] = await form(3);
     const before = stateOf(a).key;
     await c.cluster.remove(c.id);
@@ -148,7 +148,7 @@ describe("a key rotation", () => {
   });
 
   test.each(["accept", "use"])(
-    "is finished by the others if the member that started it dies at the stage %s",
+    "the other members finish a key rotation if its initiator dies (stage: %s)",
     async (stage) => {
       const [a, b, c] = await form(3);
       const before = stateOf(a).key;
@@ -168,7 +168,7 @@ describe("a key rotation", () => {
     },
   );
 
-  test("reaches a member that was down, but not one that was removed while it was down", async () => {
+  test("a member that was down gets the rotated key, unless it was removed meanwhile", async () => {
     const [a, b, down, removed] = await form(4);
     await down.close();
     await removed.close();
@@ -184,7 +184,7 @@ describe("a key rotation", () => {
     expect(seen).toEqual([null]);
   });
 
-  test("gives no key to an excluded member, even before gossip reports its removal", async () => {
+  test("a key rotation gives no key to an excluded member, even before gossip reports its removal", async () => {
     const [a, b] = await form(2);
     const key = generateKey();
     const seen: unknown[] = [];
@@ -204,7 +204,7 @@ describe("a key rotation", () => {
     expect(seen).not.toContain(key);
   });
 
-  test("waits for a member that cannot store the key", async () => {
+  test("a key rotation waits for a member that cannot store the key", async () => {
     const [a, b] = await form(2);
     const { replace } = b.store;
     let failures = 0;
@@ -220,7 +220,7 @@ describe("a key rotation", () => {
 });
 
 describe("an encrypted cluster", () => {
-  test("gives no key to a caller that has a member's ID but not its key pair", async () => {
+  test("an encrypted cluster gives no key to a caller that has a member's ID but not its key pair", async () => {
     const [a, b] = await form(2);
     await b.close();
     const file = JSON.parse(Buffer.from(b.store.files.get(KEYS_FILE)).toString());
@@ -236,7 +236,7 @@ describe("an encrypted cluster", () => {
     expect(stateOf(b).key).toBe(file.state.key);
   });
 
-  test("ignores an offer that falsely says that the member was removed", async () => {
+  test("an encrypted cluster ignores an offer that falsely says that the member was removed", async () => {
     const [a, b] = await form(2);
     const key = stateOf(b).key;
     const tombstone = { rank: 4, id: b.id, epoch: 9, remover: a.id } as const;
@@ -248,7 +248,7 @@ describe("an encrypted cluster", () => {
     expect(await agreed(members)).toBe(key);
   });
 
-  test("does not start with a damaged key file, and the error does not quote it", async () => {
+  test("a member with a damaged key file fails to start, and the error does not quote the file", async () => {
     const [a] = await form(2);
     const { key } = stateOf(a);
     await a.kill();

@@ -73,7 +73,7 @@ describe("owners", () => {
     [[1, 0, 1], 3],
     [[], 0],
   ] as const)(
-    "members with the redundancy settings %p have %i owners per topic",
+    "the redundancy settings determine the number of owners per topic (%p: %i)",
     (configured, expected) => {
       expect(effectiveRedundancy(configured)).toBe(expected);
     },

@@ -102,7 +102,7 @@ describe("task assignment", () => {
 
 describe("a member that goes down", () => {
   test.each(["dead", "left"] as const)(
-    "with the status %s loses its tasks only after the delay",
+    "a member that goes down loses its tasks only after the delay (status: %s)",
     (status) => {
       const places = placement();
       places.update(view(3), 0);
@@ -116,15 +116,18 @@ describe("a member that goes down", () => {
     },
   );
 
-  test.each(["suspect", "leaving"] as const)("keeps its tasks while its status is %s", (status) => {
-    const places = placement();
-    places.update(view(3), 0);
-    places.update(view(3, { 3: status }), 1);
-    expect(places.update(view(3, { 3: status }), 1000)).toBe(false);
-    expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
-  });
+  test.each(["suspect", "leaving"] as const)(
+    "a member keeps its tasks while its status is %s",
+    (status) => {
+      const places = placement();
+      places.update(view(3), 0);
+      places.update(view(3, { 3: status }), 1);
+      expect(places.update(view(3, { 3: status }), 1000)).toBe(false);
+      expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
+    },
+  );
 
-  test("and returns within the delay keeps its tasks", () => {
+  test("a member that returns within the delay keeps its tasks", () => {
     const places = placement();
     places.update(view(3), 0);
     places.update(view(3, { 3: "dead" }), 1);
@@ -134,7 +137,7 @@ describe("a member that goes down", () => {
     expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
-  test("and returns later gets its tasks back once it has been up for long enough", () => {
+  test("a member that returns late gets its tasks back once it has been up for long enough", () => {
     const places = placement();
     places.update(view(3), 0);
     places.update(view(3, { 3: "dead" }), 0);
@@ -147,7 +150,7 @@ describe("a member that goes down", () => {
     expect(places.assignees(task, nobody)).toEqual(ids(3, 2));
   });
 
-  test("and keeps flapping gets no tasks", () => {
+  test("a member that keeps flapping gets no tasks", () => {
     const places = placement();
     places.update(view(3, { 3: "dead" }), 0);
     places.update(view(3, { 3: "dead" }), GONE);
@@ -159,7 +162,7 @@ describe("a member that goes down", () => {
     }
   });
 
-  test("and returns gets tasks at once if too few members are left", () => {
+  test("a returning member gets tasks at once if too few members are left", () => {
     const places = placement();
     places.update(view(3, { 3: "dead" }), 0);
     places.update(view(3, { 3: "dead" }), GONE);
@@ -169,7 +172,7 @@ describe("a member that goes down", () => {
     expect(places.assignees(task, nobody)).toEqual(ids(1, 3));
   });
 
-  test("and is removed is forgotten at once", () => {
+  test("a removed member loses its tasks at once", () => {
     const places = placement();
     places.update(view(3), 0);
     expect(places.update(view(2), 1)).toBe(true);
@@ -180,7 +183,7 @@ describe("a member that goes down", () => {
 });
 
 describe("a member that starts", () => {
-  test("accepts that others have excluded it, until it has been up for long enough", () => {
+  test("a starting member that its peers have excluded takes no tasks until it has been up for long enough", () => {
     const places = placement();
     const mine = taskFor([1, 2, 3]);
     places.update(view(3), 50);
@@ -191,7 +194,7 @@ describe("a member that starts", () => {
     expect(places.assignees(mine, nobody)).toEqual(ids(1, 2));
   });
 
-  test("immediately excludes a dead member that others have excluded", () => {
+  test("a starting member at once excludes a dead member that its peers have excluded", () => {
     const places = placement();
     places.update(view(3, { 3: "dead" }), 0);
     places.exclude(memberId(3), 0);
@@ -199,7 +202,7 @@ describe("a member that starts", () => {
     expect(places.nextAt()).toBeUndefined();
   });
 
-  test("ignores the exclusion of an unknown member", () => {
+  test("a starting member ignores the exclusion of an unknown member", () => {
     const places = placement();
     places.update(view(2), 0);
     places.exclude(memberId(9), 0);

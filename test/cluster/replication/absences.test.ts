@@ -174,7 +174,7 @@ test("a member that was forgotten for months gets the deletions, and keeps its o
 });
 
 test.each(["start", "remove"])(
-  "tombstones are kept until the %s of the absent member",
+  "tombstones are kept until the absent member returns or is removed (%s)",
   async (end) => {
     const cluster = await Cluster.of(1, 2, 3);
     await cluster.up.get(1).create("a");

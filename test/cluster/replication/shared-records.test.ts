@@ -119,7 +119,7 @@ const ark: Boat = { id: "ark", crew: 8 };
 describe("a secret record", () => {
   const secretBoats = sharedRecord<Boat>({ ...boats, isSecret: true });
 
-  test("is not replicated until both members use encryption, and is synced then", async () => {
+  test("a secret record is replicated only between members that use encryption", async () => {
     const { site, link, advance, restart } = membersWith(0, 0, 0);
     const [a, b, c] = [1, 2, 3].map((n) => site(n).shared.of(secretBoats));
     await link();
@@ -140,7 +140,7 @@ describe("a secret record", () => {
     expect(restart(2).shared.of(secretBoats).size).toBe(1);
   });
 
-  test("is not logged when it loses a conflict", async () => {
+  test("the content of a secret record stays out of the log when the record loses a conflict", async () => {
     const { site, link } = membersWith(0, 0);
     await site(1).shared.of(secretBoats).put({ id: "ark", crew: 4711 });
     await site(2).shared.of(secretBoats).put({ id: "ark", crew: 4712 });
@@ -153,7 +153,7 @@ describe("a secret record", () => {
 });
 
 describe("an edit", () => {
-  test("reaches all members, notifies their listeners, and is stored on disk", async () => {
+  test("an edit of a shared record reaches all members, notifies their listeners, and is stored on disk", async () => {
     const { site, restart } = membersWith(0, 0, 0);
     const [a, b] = [site(1).boats(), site(2).boats()];
     const saved = await a.put(ark);
@@ -166,7 +166,7 @@ describe("an edit", () => {
     expect(restart(2).boats().list()).toEqual([ark]);
   });
 
-  test("reports the live members that have not received it", async () => {
+  test("an edit of a shared record reports the live members that it has not reached", async () => {
     const { site, link, advance } = membersWith(0, 0, 0);
     const [a, c] = [site(1).boats(), site(3).boats()];
     site(3).member.reachable = false;
@@ -185,7 +185,7 @@ describe("an edit", () => {
     expect(await late.everywhere()).toEqual(["host2:9092"]);
   });
 
-  test("that is made later wins, even if another member made more edits", async () => {
+  test("the later edit of a shared record wins, even if another member made more edits", async () => {
     const { site, advance, link } = membersWith(0, 0);
     const [a, b] = [site(1).boats(), site(2).boats()];
     site(1).member.reachable = false;
@@ -200,7 +200,7 @@ describe("an edit", () => {
     ]);
   });
 
-  test("wins over the version that it replaces, even if that came from a clock that is a year ahead", async () => {
+  test("an edit replaces a shared record that came from a clock a year ahead", async () => {
     const { site } = membersWith(0, 365 * DAY);
     const [a, b] = [site(1).boats(), site(2).boats()];
     await (await b.put(ark)).everywhere();
@@ -211,7 +211,7 @@ describe("an edit", () => {
     expect(site(1).shared.digest).toBe(site(2).shared.digest);
   });
 
-  test("is rejected with a short error if it exceeds a limit", async () => {
+  test("a shared record that exceeds a limit is rejected with a short error", async () => {
     const { site } = membersWith(0);
     const a = site(1).boats();
     for (const id of ["a", "b", "c"]) await a.put({ id, crew: 1 });
@@ -229,7 +229,7 @@ describe("an edit", () => {
 });
 
 describe("a deletion", () => {
-  test("is not undone by a member that was away", async () => {
+  test("the deletion of a shared record is not undone by a member that was away", async () => {
     const { site, link } = membersWith(0, 0);
     const [a, b] = [site(1).boats(), site(2).boats()];
     await (await a.put(ark)).everywhere();
@@ -242,7 +242,7 @@ describe("a deletion", () => {
     expect(site(2).changes.at(-1)).toEqual({ id: "ark", now: undefined, before: ark });
   });
 
-  test("is not undone by a member that was away for more than a week", async () => {
+  test("the deletion of a shared record is not undone by a member that was away for more than a week", async () => {
     const { site, link, advance, restart } = membersWith(0, 0);
     const a = site(1).boats();
     await link();
@@ -257,7 +257,7 @@ describe("a deletion", () => {
     expect([a.list(), back.list()]).toEqual(Array(2).fill([{ id: "new", crew: 1 }]));
   });
 
-  test("is not assumed for a record that was created while all other members were away for a week", async () => {
+  test("a shared record survives even if all other members were away for a week after its creation", async () => {
     const { site, link, advance, restart } = membersWith(0, 0);
     const a = site(1).boats();
     await link();
@@ -271,7 +271,7 @@ describe("a deletion", () => {
 });
 
 describe("a member that joins", () => {
-  test("adopts the cluster's records, contributes its own, and keeps all of them when it is removed", async () => {
+  test("a joining member adopts the cluster's shared records, and contributes its own", async () => {
     const [clock, network] = [new VirtualClock({ ms: 100 * DAY, ns: 0 }), new FakeNetwork()];
     const [a, b] = [1, 2].map((n) => new Site(network.add(n), clock));
     if (a === undefined || b === undefined) throw new Error("no members");
@@ -294,7 +294,7 @@ describe("a member that joins", () => {
     expect(theirs.size).toBe(2);
   });
 
-  test("is in sync at once, although the other member still has an expired tombstone", async () => {
+  test("a joining member is in sync at once, even if its peer still has an expired tombstone", async () => {
     const [clock, network] = [new VirtualClock({ ms: 100 * DAY, ns: 0 }), new FakeNetwork()];
     const sites = [1, 2].map((n) => new Site(network.add(n), clock, undefined, 30 * DAY));
     const [a, b] = sites;
@@ -311,7 +311,7 @@ describe("a member that joins", () => {
 });
 
 describe("a member of another release", () => {
-  test("that does not know a record kind still stores and forwards its records", async () => {
+  test("a member stores and forwards shared records of a kind that it does not know", async () => {
     const { site, link, restart } = membersWith(0, 0, 0);
     const a = site(1).boats();
     site(3).member.reachable = false;
@@ -324,7 +324,7 @@ describe("a member of another release", () => {
     expect(c.list()).toEqual([ark]);
   });
 
-  test("without shared records causes no errors, and gets the records after its upgrade", async () => {
+  test("a member of a release without shared records gets them after its upgrade", async () => {
     const { site, link, advance, restart } = membersWith(0, 0);
     for (const call of ["push-shared", "sync-shared"]) site(2).member.lacks.add(call);
     await link();
@@ -340,7 +340,7 @@ describe("a member of another release", () => {
     expect([again.list(), upgraded.list()]).toEqual([[ark], [ark]]);
   });
 
-  test("that knows fewer fields preserves the unknown fields when it edits a record", async () => {
+  test("a member preserves unknown fields when it edits a shared record", async () => {
     const { site } = membersWith(0, 0);
     const [old, later] = [site(1).boats(), site(2).shared.of(paintedBoats)];
     await (await later.put({ ...ark, colour: "red" })).everywhere();
@@ -348,7 +348,7 @@ describe("a member of another release", () => {
     expect(later.get("ark")).toEqual({ id: "ark", crew: 2, colour: "red" });
   });
 
-  test("whose records cannot be decoded locally does not affect other records", async () => {
+  test("a shared record that cannot be decoded does not affect other records", async () => {
     const { site } = membersWith(0, 0);
     const strange = site(1).shared.of(
       sharedRecord({

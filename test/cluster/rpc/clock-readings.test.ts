@@ -71,7 +71,7 @@ function pair() {
 }
 
 describe("the clock of the other member", () => {
-  test("is measured by a ping on an idle connection, with an error bound from the round-trip time", async () => {
+  test("a peer's clock offset is measured by a ping on an idle connection, with an error bound from the round-trip time", async () => {
     const { ours, theirs, pass } = pair();
     pass(PING_AFTER_MS);
     ours.connection.tick(false);
@@ -82,7 +82,7 @@ describe("the clock of the other member", () => {
     expect(ours.readings).toEqual([{ offsetMs: AHEAD_MS + 10, errorMs: 21 }]);
   });
 
-  test("is measured even if the connection is never idle", async () => {
+  test("a peer's clock offset is measured even if the connection is never idle", async () => {
     const { ours, theirs, pass } = pair();
     const notice = encodeRpcFrame({ kind: "one-way", call: 0, type: 9, deadlineMs: 0 }, "1");
     for (let ms = 0; ms <= 2 * CLOCK_AFTER_MS; ms += TICK_MS) {
@@ -96,7 +96,7 @@ describe("the clock of the other member", () => {
     expect(ours.readings).toEqual(Array(2).fill({ offsetMs: AHEAD_MS, errorMs: 1 }));
   });
 
-  test("stays unknown if the pong comes from an older release or belongs to another ping", async () => {
+  test("a peer's clock offset stays unknown if the pong comes from an older release or belongs to another ping", async () => {
     const { ours, theirs, pass } = pair();
     pass(PING_AFTER_MS);
     ours.connection.tick(false);
@@ -109,7 +109,7 @@ describe("the clock of the other member", () => {
     expect([ours.readings, ours.closed]).toEqual([[], []]);
   });
 
-  test("closes the connection if its value is not a number", async () => {
+  test("a connection is closed if the peer's clock reading is not a number", async () => {
     const { ours, theirs, pass } = pair();
     pass(PING_AFTER_MS);
     ours.connection.tick(false);
@@ -136,12 +136,12 @@ describe("an idle connection with a ping interval of ten seconds", () => {
     return ms;
   }
 
-  test("allows the usual timeout for the response to its ping", () => {
+  test("a ping on an idle connection gets the usual timeout", () => {
     expect(closedAfterMs(() => PING_AFTER_MS)).toBe(4_000);
     expect(closedAfterMs(() => UNUSED_MS)).toBe(12_750);
   });
 
-  test("is pinged at once when it is used again", () => {
+  test("an idle connection is pinged at once when it is used again", () => {
     const send = (connection: RpcConnection, ms: number): number => {
       if (ms === 5_000) connection.sendOneWay({ number: 9 }, "1");
       return UNUSED_MS;

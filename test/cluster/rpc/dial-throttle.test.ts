@@ -73,14 +73,14 @@ function memberOf(place: number): MemberView {
 }
 
 describe("new members", () => {
-  test("a small number of them are dialled at once", () => {
+  test("a few new members are dialled at once", () => {
     const dialler = new Dialler();
     dialler.clock.advance(DIAL_QUIET_MS + 1);
     dialler.meet(1 + DIAL_BURST_MAX);
     expect(dialler.dials.map(({ place }) => place)).toEqual([2, 3, 4, 5]);
   });
 
-  test("a larger number are dialled after a quiet period that grows with their number", () => {
+  test("many new members are dialled after a quiet period that grows with their number", () => {
     const dialler = new Dialler();
     dialler.clock.advance(1_000);
     const fresh = DIAL_BURST_MAX + 1;

@@ -93,13 +93,16 @@ test.each([
   [1, 1, 1, 1, 1],
   [1, 3, 2, 5, 3],
   [1, 2, 3, 4, undefined],
-])("versions %i-%i and %i-%i have %p in common", (aMin, aMax, bMin, bMax, expected) => {
-  const common = commonVersion(
-    { versionMin: aMin, versionMax: aMax },
-    { versionMin: bMin, versionMax: bMax },
-  );
-  expect(common).toBe(expected);
-});
+])(
+  "two members agree on a common protocol version if they have one (%i-%i and %i-%i: %p)",
+  (aMin, aMax, bMin, bMax, expected) => {
+    const common = commonVersion(
+      { versionMin: aMin, versionMax: aMax },
+      { versionMin: bMin, versionMax: bMax },
+    );
+    expect(common).toBe(expected);
+  },
+);
 
 test("a UUID converts to bytes and back, and invalid text is rejected", () => {
   const text = "0b1c5e0e-7a1e-4b53-9a2e-2b8b7a3c1d11";

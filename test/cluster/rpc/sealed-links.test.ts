@@ -192,7 +192,7 @@ describe("an unauthenticated client of a member with keys", () => {
   const claim = (id: string): Uint8Array =>
     encodeFrame(encodeHello({ ...stranger(id), keys: { hint, plainToo: false } }));
 
-  test("that claims to have a key gets only a HELLO, and data after a wrong proof is ignored", async () => {
+  test("a client that only claims to have a key cannot make calls", async () => {
     const [a, b] = await Member.pair({ keys: [k1] });
     await a.up(b.id);
     let called = 0;
@@ -208,14 +208,14 @@ describe("an unauthenticated client of a member with keys", () => {
     expect(b.states).toEqual([`${a.id} up`]);
   });
 
-  test("cannot make the member buffer more than 4 KiB before the proof", async () => {
+  test("an unauthenticated client cannot make a member buffer more than 4 KiB", async () => {
     const [, b] = await Member.pair({ keys: [k1] });
     const before = b.count("rpc_bad_frames");
     await raw(b.address, [claim(b.clusterId), new Uint8Array([0, 0, 0x10, 1])]);
     expect(b.count("rpc_bad_frames")).toBe(before + 1);
   });
 
-  test("cannot replay a recorded handshake, even with its proof", async () => {
+  test("an unauthenticated client cannot replay a recorded handshake", async () => {
     const [a, b] = await Member.pair({ keys: [k1] });
     await a.up(b.id);
     const ring = new KeyRing(systemCrypto);

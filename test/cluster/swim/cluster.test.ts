@@ -67,7 +67,7 @@ describe("a standalone member", () => {
     taken.stop();
   });
 
-  test("does not bind its gossip port until a member is added, and keeps it from then on", async () => {
+  test("a standalone member does not bind its gossip port until a member is added, and keeps it from then on", async () => {
     const isFree = (hostname: string, port: number): boolean => {
       try {
         Bun.listen({ hostname, port, socket: { data() {} } }).stop();
@@ -150,7 +150,7 @@ describe("add", () => {
     expect(b.clusterId).toBe(a.clusterId);
   });
 
-  test("adding again changes nothing and succeeds", async () => {
+  test("adding a member again succeeds and changes nothing", async () => {
     const [a, b] = two(await startCluster(2));
     await a.cluster.add(b.rpcAddress);
     expect(a.cluster.view().members).toHaveLength(2);
@@ -273,7 +273,7 @@ describe("remove", () => {
     expect(b.cluster.view().initialized).toBe(false);
   });
 
-  test("an unknown ID is an error", async () => {
+  test("removing an unknown member ID is an error", async () => {
     const [a] = await startMembers(1);
     await expect(a?.cluster.remove("nobody")).rejects.toThrow("unknown member nobody");
   });

@@ -45,7 +45,7 @@ describe("member profiles", () => {
 });
 
 describe("replay window", () => {
-  test("behaves like a set of the last 1,024 counters, whether they are sparse or dense", () => {
+  test("the replay window behaves like a set of the last 1,024 counters", () => {
     for (const gap of [1, 3, 40, 300, 2_000]) {
       const random = new SeededRandom(gap);
       const window = new ReplayWindow(1n);

@@ -136,7 +136,7 @@ describe("keys", () => {
 });
 
 describe("replay window", () => {
-  test("behaves like a plain set for any sequence of counters", () => {
+  test("the replay window behaves like a plain set for any sequence of counters", () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 5_000 }), { maxLength: 400 }), (counters) => {
         const window = new ReplayWindow(1n);
@@ -152,7 +152,7 @@ describe("replay window", () => {
     );
   });
 
-  test("rejects zero and counters just outside the window, and resets for a new boot", () => {
+  test("the replay window rejects zero and counters just outside the window, and resets for a new boot", () => {
     const window = new ReplayWindow(1n);
     expect(window.accept(0)).toBe(false);
     expect(window.accept(2_000)).toBe(true);

@@ -34,7 +34,7 @@ const ALIVE_STATE = {
 } as const;
 
 describe("timers", () => {
-  test("fire in order of time, then of creation, unless they are cancelled", () => {
+  test("timers fire in order of time, then of creation, unless they are cancelled", () => {
     fc.assert(
       fc.property(
         fc.array(fc.record({ at: fc.integer({ min: 0, max: 50 }), cancel: fc.boolean() })),
@@ -90,7 +90,7 @@ describe("broadcast queue", () => {
     expect(sendLimit(members)).toBe(limit);
   });
 
-  test("sends the least-sent update first, and the newest one on a tie", () => {
+  test("the broadcast queue sends the least-sent update first, and the newest one on a tie", () => {
     const queue = new BroadcastQueue();
     queue.put("a", record(1), "fact");
     queue.put("b", record(2), "fact");
@@ -196,7 +196,7 @@ describe("table", () => {
     expect(two.live).toHaveLength(19);
   });
 
-  test("picks distinct live peers, and all of them if more are requested than exist", () => {
+  test("the member table picks distinct live peers, and at most as many as exist", () => {
     const table = new MemberTable(new IdTable(), memberA);
     table.add(memberA, ALIVE_STATE, 0);
     const random = new SeededRandom(2);
@@ -335,11 +335,11 @@ describe("the membership snapshot", () => {
     ],
   };
 
-  test("survives encoding and decoding", () => {
+  test("the membership snapshot survives encoding and decoding", () => {
     expect(decodeSnapshot(encodeSnapshot(image))).toEqual(image);
   });
 
-  test("throws an error if it is damaged, instead of returning a partial table", () => {
+  test("decoding a damaged membership snapshot throws an error", () => {
     const text = new TextDecoder().decode(encodeSnapshot(image));
     for (const broken of [
       text.slice(0, -20),

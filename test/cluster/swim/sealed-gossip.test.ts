@@ -154,7 +154,7 @@ describe("an unauthenticated connection to a member with keys", () => {
     expect(swim.viewHash).toEqual(before.hash);
   });
 
-  test("may send at most 4 KiB before it authenticates", () => {
+  test("a connection may send at most 4 KiB before it authenticates", () => {
     const { risen } = open("sync", new Uint8Array([0, 0, 0x10, 1]));
     expect(risen("dropped-frame-malformed")).toBe(1);
   });

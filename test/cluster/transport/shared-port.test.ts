@@ -24,17 +24,20 @@ test.each([
   ["join", "rpc"],
   ["sync", "gossip"],
   ["ping", "gossip"],
-])("a HELLO for %s reaches the %s handler intact, wherever it is split", (purpose, target) => {
-  const bytes = [0, 0, 0, 56, 0xc8, 1, 1, 2, HELLO_PURPOSES.indexOf(purpose), 7, 8];
-  for (let at = 1; at < bytes.length; at++) {
-    const { clock, connect, got } = open();
-    const connection = connect();
-    for (const part of [bytes.slice(0, at), bytes.slice(at)])
-      connection.received(Uint8Array.from(part));
-    clock.advance(HELLO_MS);
-    expect(got).toEqual({ rpc: [], gossip: [], aborted: 0, [target]: bytes });
-  }
-});
+])(
+  "a HELLO reaches the right handler intact, wherever it is split (%s, handler: %s)",
+  (purpose, target) => {
+    const bytes = [0, 0, 0, 56, 0xc8, 1, 1, 2, HELLO_PURPOSES.indexOf(purpose), 7, 8];
+    for (let at = 1; at < bytes.length; at++) {
+      const { clock, connect, got } = open();
+      const connection = connect();
+      for (const part of [bytes.slice(0, at), bytes.slice(at)])
+        connection.received(Uint8Array.from(part));
+      clock.advance(HELLO_MS);
+      expect(got).toEqual({ rpc: [], gossip: [], aborted: 0, [target]: bytes });
+    }
+  },
+);
 
 test("connections that send nothing are limited in number and time", () => {
   const { clock, connect, got } = open();

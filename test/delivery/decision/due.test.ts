@@ -329,7 +329,7 @@ for (const { title, cases, counterexample } of results) {
   });
 }
 
-test("a former receiver gets a recovery, unless it is up to date, the alert is silenced or the incident is shared", () => {
+test("a former receiver gets the recovery that it still needs, even for an inhibited alert", () => {
   const reasonOf = (s: Partial<Situation>): string =>
     due({ isFormer: true, isUnsure: true, level: CRITICAL, ...s } as Situation).reason;
   expect(reasonOf({ isInhibited: true, isAcknowledged: true })).toBe("former-receiver");

@@ -55,7 +55,7 @@ describe.each([
     ["down", 1],
     ["rejecting", 3],
   ] as const)(
-    "counts as late until a receiver that is %s accepts it, with %d members",
+    "a notification counts as late until the receiver accepts it (receiver: %s, %d members)",
     (how, members) => {
       const site = open(members);
       site[how].add("team");
@@ -67,7 +67,7 @@ describe.each([
     },
   );
 
-  test("is not late while its alert is silenced", () => {
+  test("a notification does not count as late while its alert is silenced", () => {
     const site = open(1);
     site.rejecting.add("team");
     site.fire({ alertname: "a", severity: "critical" });

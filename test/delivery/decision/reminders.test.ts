@@ -46,7 +46,7 @@ function begin(match = "", kept: Kept = {}, group?: object) {
 }
 
 describe("a receiver that expires alerts", () => {
-  test("gets a firing alert periodically until it resolves, along with the level that was last sent", async () => {
+  test("a receiver that expires alerts gets a periodic refresh of each firing alert", async () => {
     const { raise, pass, told, reminders } = begin();
     await raise(WARNING);
     expect(told()).toEqual([[WARNING, OK]]);
@@ -67,7 +67,7 @@ describe("a receiver that expires alerts", () => {
     expect(reminders.rows.size).toBe(0);
   });
 
-  test("gets the event unchanged, and no refresh counts as a change", async () => {
+  test("a refresh repeats the original event, and does not count as a change", async () => {
     const { fake, raise, pass, service } = begin();
     await raise(CRITICAL);
     await pass(61);
@@ -81,7 +81,7 @@ describe("a receiver that expires alerts", () => {
     expect(service.topics.get("t")?.collected).toBe(1);
   });
 
-  test("gets no refresh while a newer event is being sent", async () => {
+  test("each new event postpones the next refresh", async () => {
     const { raise, pass, told } = begin();
     for (let i = 0; i < 5; i++) {
       await raise(CRITICAL);
@@ -90,7 +90,7 @@ describe("a receiver that expires alerts", () => {
     expect(told().length).toBe(5);
   });
 
-  test("gets refreshes after a restart, even if it rejects the first one", async () => {
+  test("refreshes continue after a restart, even if the receiver rejects the first one", async () => {
     const before = begin();
     await before.raise(CRITICAL);
     await before.pass(1);
@@ -119,7 +119,7 @@ describe("a receiver that expires alerts", () => {
     expect(told()).toEqual([[CRITICAL, OK]]);
   });
 
-  test("gets no more refreshes after the topic or the handler is deleted", async () => {
+  test("refreshes stop when the topic or the handler is deleted", async () => {
     for (const end of ["topic", "handler"]) {
       const { raise, pass, told, service, reminders } = begin();
       await raise(CRITICAL);
@@ -131,14 +131,14 @@ describe("a receiver that expires alerts", () => {
     }
   });
 
-  test("gets no refresh of grouped notifications", async () => {
+  test("grouped notifications are not refreshed", async () => {
     const { raise, pass, told } = begin("", {}, { wait: "1s" });
     await raise(CRITICAL);
     await pass(200);
     expect(told().length).toBe(1);
   });
 
-  test("gets the recovery of an alert that an earlier release sent, which counts as sent only if it matched", async () => {
+  test("a receiver gets the recovery of an alert that an earlier release sent", async () => {
     for (const match of ["", "level() != WARNING"]) {
       const before = begin(match);
       await before.raise(WARNING);

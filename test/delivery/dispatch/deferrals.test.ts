@@ -12,7 +12,7 @@ const KEEP = [
 
 describe("an owner that takes over sends every event", () => {
   test.each(KEEP)(
-    "even if only the backup owners had a silence (keep: %s)",
+    "the next owner sends every event, even those that only the backup owners had silenced (keep: %s)",
     async (_, handlers) => {
       const { cluster, first, second, third } = await SmallCluster.start({ handlers });
       cluster.respond = ({ member }) => (member === first ? hang() : SENT);
@@ -30,7 +30,7 @@ describe("an owner that takes over sends every event", () => {
     },
   );
 
-  test("that was queued while the first owner was sending a deferred event", async () => {
+  test("the next owner sends the events that were queued behind a deferred event", async () => {
     const { cluster, first, second } = await SmallCluster.start({ size: 2 });
     cluster.respond = ({ member }) => (member === first ? hang() : SENT);
     cluster.silence(100);
@@ -50,29 +50,32 @@ describe.each(KEEP)(
     test.each([
       ["all owners have", 3],
       ["only it has", 1],
-    ])("if %s the silence", async (_, count) => {
-      const { cluster, first, second, third } = await SmallCluster.start({ handlers });
-      cluster.silence(2 * DELAY_MS, [first, second, third].slice(0, count));
-      await cluster.raise(CRITICAL);
-      // An owner without the silence asks for a resend, which is deferred too.
-      await cluster.pass(100);
-      for (const member of cluster.members) {
-        expect([member.count("all_failed") > 0, member.pending]).toEqual([true, 0]);
-      }
-      await cluster.pass(2 * DELAY_MS - 200);
-      expect(cluster.sent()).toEqual([]);
-      await cluster.pass(2 * DELAY_MS);
-      expect([cluster.sent(), cluster.sent(first)]).toEqual([[0], [0]]);
-      for (const { alerts, pending } of cluster.members) {
-        expect(pending).toBe(0);
-        expect(await alerts.reports.audit()).toMatchObject({ deferred: 0, overdue: 0 });
-      }
-    });
+    ])(
+      "the first owner sends a silenced event once when the silence ends (%s the silence)",
+      async (_, count) => {
+        const { cluster, first, second, third } = await SmallCluster.start({ handlers });
+        cluster.silence(2 * DELAY_MS, [first, second, third].slice(0, count));
+        await cluster.raise(CRITICAL);
+        // An owner without the silence asks for a resend, which is deferred too.
+        await cluster.pass(100);
+        for (const member of cluster.members) {
+          expect([member.count("all_failed") > 0, member.pending]).toEqual([true, 0]);
+        }
+        await cluster.pass(2 * DELAY_MS - 200);
+        expect(cluster.sent()).toEqual([]);
+        await cluster.pass(2 * DELAY_MS);
+        expect([cluster.sent(), cluster.sent(first)]).toEqual([[0], [0]]);
+        for (const { alerts, pending } of cluster.members) {
+          expect(pending).toBe(0);
+          expect(await alerts.reports.audit()).toMatchObject({ deferred: 0, overdue: 0 });
+        }
+      },
+    );
   },
 );
 
 describe("a single member", () => {
-  test("sends queued events whose silence ends before they reach the front of the queue", async () => {
+  test("a queued event is sent if its silence ends while it waits", async () => {
     const { cluster } = await SmallCluster.start({ size: 1 });
     cluster.respond = () => cluster.slowly(500);
     await cluster.raise(CRITICAL);
@@ -82,7 +85,7 @@ describe("a single member", () => {
     expect(cluster.sent()).toEqual([0, 1, 2, 3]);
   });
 
-  test("sends only the newest event if an alert is silenced during a retry", async () => {
+  test("only the newest event is sent if an alert is silenced during a retry", async () => {
     const { cluster } = await SmallCluster.start({ size: 1 });
     const responses = [FAILED, { kind: "slower", error: "429", afterMs: 6_000 }];
     cluster.respond = () => responses.shift() ?? SENT;
@@ -94,7 +97,7 @@ describe("a single member", () => {
     expect(cluster.sent()).toEqual([0, 0, 2]);
   });
 
-  test("does not send a queued event again after a retry has sent it", async () => {
+  test("a queued event is not sent again after a retry has sent it", async () => {
     const { cluster } = await SmallCluster.start({ size: 1 });
     const responses = [FAILED, { kind: "slower", error: "429", afterMs: 3_000 }];
     cluster.respond = () => responses.shift() ?? SENT;
@@ -125,7 +128,7 @@ test("a restarted member does not send stored events that newer events have supe
   expect(cluster.sent()).toEqual([0, 1, 3]);
 });
 
-test("a backup owner defers an event that the first owner finished without sending it", async () => {
+test("a backup owner sends a silenced event later if the first owner dies", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await second.kill();
   cluster.silence(2 * DELAY_MS);
@@ -142,7 +145,7 @@ test("a backup owner defers an event that the first owner finished without sendi
 describe("changed() does not send a repeated event while the deferred change is still pending", () => {
   const handlers = [{ id: "h", match: "changed() == TRUE" }];
 
-  test("when both are queued behind a slow request", async () => {
+  test("changed() filters out a repeat that is queued behind a deferred level change", async () => {
     const { cluster, first } = await SmallCluster.start({ size: 2, handlers });
     cluster.respond = () => cluster.slowly(500);
     await cluster.raise(WARNING);
@@ -153,7 +156,7 @@ describe("changed() does not send a repeated event while the deferred change is 
     expect(cluster.sent()).toEqual([0, 1]);
   });
 
-  test("on a backup owner, while the first owner sends the deferred event", async () => {
+  test("changed() filters out a repeat on a backup owner while the first owner sends the deferred change", async () => {
     const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
     cluster.silence(100);
     await cluster.raise(CRITICAL);

@@ -60,7 +60,7 @@ function begin(
 }
 
 describe("a handler with `after`", () => {
-  test("is notified once of an alert that is still firing after the delay", async () => {
+  test("a delayed handler is notified once of an alert that outlasts the delay", async () => {
     const { raise, pass, told } = begin({ after: "15m" });
     await raise(CRITICAL);
     await pass(15 * MINUTE - 2);
@@ -74,7 +74,7 @@ describe("a handler with `after`", () => {
     expect(told()).toEqual([OK]);
   });
 
-  test("is notified neither of an alert that resolves before the delay, nor of its recovery", async () => {
+  test("a delayed handler gets nothing about an alert that resolves within the delay", async () => {
     const { raise, pass, told, kept } = begin({ after: "15m" });
     await raise(CRITICAL);
     await pass(10 * MINUTE);
@@ -121,7 +121,7 @@ describe("a handler with `after`", () => {
     ["a recovery", OK],
     ["a lower level", WARNING],
   ])(
-    "a firing alert still escalates when an earlier event with %s is resumed after a restart",
+    "a firing alert still escalates after a restart replays an older event (%s)",
     async (_, level) => {
       const first = begin({ after: "15m" });
       await first.raise(CRITICAL);
@@ -140,7 +140,7 @@ describe("a handler with `after`", () => {
     },
   );
 
-  test("a recovery that was in flight at a restart is sent, although an older event is resumed too", async () => {
+  test("a recovery that was in flight at a restart is still sent", async () => {
     const first = begin({ after: "1s" });
     await first.raise(WARNING);
     await first.pass(2);
@@ -169,7 +169,7 @@ describe("a handler with `after`", () => {
       return { ...made, end };
     }
 
-    test("stays open at the receiver, which gets no recovery in between", async () => {
+    test("an incident stays open at the receiver if the alert fires again during the first request", async () => {
       const { end, pass, raise, told } = slow();
       await raise(CRITICAL);
       await pass(2);
@@ -183,7 +183,7 @@ describe("a handler with `after`", () => {
       expect(told()).toEqual([OK]);
     });
 
-    test("is sent once", async () => {
+    test("an alert that fires again during a slow request is sent once", async () => {
       const { end, pass, raise, told } = slow();
       await raise(CRITICAL);
       await pass(2);
@@ -216,7 +216,7 @@ describe("a handler with `after`", () => {
     ["a recovery if the former owner may have sent it", 90, undefined, [OK]],
     ["a recovery if it was acknowledged too late", 90, 80, [OK]],
   ])(
-    "after a takeover by another owner, an alert gets %s",
+    "a new owner sends a recovery only if the alert may have been sent (%s)",
     async (_, takeoverAt, ackAt, expected) => {
       const { clock, pass, raise, service, take, told } = begin({ after: "1m" });
       const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
@@ -248,7 +248,7 @@ describe("a handler with `after`", () => {
 });
 
 describe("a handler with `repeat`", () => {
-  test("is notified at once, and again until the alert resolves", async () => {
+  test("a handler with `repeat` is notified at once, and then repeatedly until the alert resolves", async () => {
     const { raise, pass, told } = begin({ repeat: "1h" });
     await raise(WARNING);
     expect(told()).toEqual([WARNING]);
@@ -280,7 +280,7 @@ describe("a handler with `repeat`", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("an owner that missed a recovery learns of it from the resend, and stops repeating the alert", async () => {
+  test("an owner stops repeating an alert once another owner resends the recovery", async () => {
     const { clock, pass, raise, service, told } = begin({ repeat: "1m" });
     await raise(CRITICAL);
     expect(told()).toEqual([CRITICAL]);
@@ -296,7 +296,7 @@ describe("a handler with `repeat`", () => {
     expect(service.topics.event("t", "i")).toMatchObject({ level: OK, time: dataTime });
   });
 
-  test("a recovery is sent if another owner saw the alert resolve while its notification was in flight", async () => {
+  test("a recovery that only another owner saw is sent after the request in flight", async () => {
     const { clock, fake, ownership, pass, raise, service, told } = begin({ repeat: "1h" });
     ownership.isShared = () => true;
     const answer = Promise.withResolvers<Outcome>();
@@ -309,7 +309,7 @@ describe("a handler with `repeat`", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
-  test("a repeat of an orphaned alert gives the reason, even in a group", async () => {
+  test("the reminder for an orphaned alert says why it is orphaned, even in a group", async () => {
     for (const more of [{}, { group: { by: "topic", wait: "5s", interval: "5s" } }]) {
       const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
       let why = "";
@@ -328,7 +328,7 @@ describe("a handler with `repeat`", () => {
     }
   });
 
-  test("a group sends the repeats together", async () => {
+  test("a group sends the reminders for its alerts together", async () => {
     const how = { after: "1m", repeat: "10m", group: { by: "topic", wait: "5s", interval: "5s" } };
     const { raise, pass, told } = begin(how);
     await raise(CRITICAL, "a");
@@ -341,7 +341,7 @@ describe("a handler with `repeat`", () => {
 });
 
 describe("an acknowledged alert", () => {
-  test("is sent to nobody else until it is unacknowledged", async () => {
+  test("an acknowledged alert is sent to nobody else until it is unacknowledged", async () => {
     const { raise, pass, told, take } = begin({ after: "15m", repeat: "1h" });
     await raise(CRITICAL);
     await pass(10 * MINUTE);
@@ -358,7 +358,7 @@ describe("an acknowledged alert", () => {
     expect(told()).toEqual([OK]);
   });
 
-  test("becomes unacknowledged when it gets worse, and its timers restart", async () => {
+  test("an acknowledged alert that gets worse becomes unacknowledged, and escalates from the start", async () => {
     const { raise, pass, told, take, service } = begin({ after: "15m" });
     await raise(INFO);
     take();
@@ -371,7 +371,7 @@ describe("an acknowledged alert", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("notifies its assignee first when it gets worse", async () => {
+  test("an acknowledged alert that gets worse notifies its assignee first", async () => {
     const { raise, pass, told, take } = begin({ after: "15m" });
     await raise(WARNING);
     await pass(16 * MINUTE);
@@ -383,7 +383,7 @@ describe("an acknowledged alert", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("becomes unacknowledged when its acknowledgement expires", async () => {
+  test("an alert becomes unacknowledged when its acknowledgement expires", async () => {
     const { raise, pass, told, take, clock } = begin({ after: "15m" });
     await raise(CRITICAL);
     take({ until: { ms: clock.now().ms + 3_600_000, ns: 0 } });
@@ -393,7 +393,7 @@ describe("an acknowledged alert", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("can be excluded by `match`, in handlers that get every event", async () => {
+  test("`match` can exclude acknowledged alerts from a handler without escalation", async () => {
     const { raise, told, take } = begin({ match: "acknowledged() == FALSE" });
     await raise(CRITICAL);
     take();
@@ -420,7 +420,7 @@ describe("a silence", () => {
     };
   };
 
-  test("delays an alert for a handler without escalation, and does not lose it while another handler escalates", async () => {
+  test("a plain handler gets a silenced alert after the silence, even while another handler escalates", async () => {
     const { raise, pass, told, service, clock } = begin({});
     service.handlers.set(spec({ id: "second", after: "15m" }));
     await raise(CRITICAL, "other");
@@ -433,7 +433,7 @@ describe("a silence", () => {
     expect(told()).toEqual([WARNING]);
   });
 
-  test("delays the notification that an alert got worse, which is sent afterwards", async () => {
+  test("a level that rises during a silence is sent when the silence ends", async () => {
     const { raise, pass, told, service, clock } = begin({ after: "1m" });
     await raise(WARNING);
     await pass(2 * MINUTE);
@@ -447,7 +447,7 @@ describe("a silence", () => {
   });
 });
 
-test("when a handler's escalation is removed, it sends the pending alert at once, and later its recovery", async () => {
+test("a handler sends its pending alert at once when its escalation is removed", async () => {
   const { raise, pass, told, service } = begin({ after: "1h" });
   await raise(CRITICAL);
   await pass(MINUTE);
@@ -477,7 +477,7 @@ describe("a process that did not run for an hour", () => {
     clock.now = () => ({ ...now(), ms: now().ms + 60 * MINUTE * 1000 });
   };
 
-  test("first learns which alerts have resolved, and then sends those that still fire", async () => {
+  test("a process that was paused for an hour sends only the alerts that still fire", async () => {
     const { raise, pass, told, clock } = begin({ after: "15m" });
     await raise(CRITICAL, "over");
     await raise(WARNING, "open");
@@ -490,7 +490,7 @@ describe("a process that did not run for an hour", () => {
     expect(told()).toEqual([WARNING]);
   });
 
-  test("sends a new alert on time", async () => {
+  test("a process that was paused for an hour sends a new alert on time", async () => {
     const { raise, pass, told } = begin({ after: "2s" });
     await pass(60 * MINUTE);
     await raise(CRITICAL);
@@ -505,7 +505,7 @@ describe("a wall clock that is set back by an hour", () => {
     clock.now = () => ({ ...now(), ms: now().ms - 60 * MINUTE * 1000 });
   };
 
-  test("delays neither the first notification nor the repeats", async () => {
+  test("setting the clock back delays neither the first notification nor the reminders", async () => {
     const { raise, pass, told, clock } = begin({ after: "15m", repeat: "1h" });
     await raise(CRITICAL);
     await pass(10 * MINUTE);
@@ -519,7 +519,7 @@ describe("a wall clock that is set back by an hour", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("does not hide an alert that fires again with a timestamp before that of the last notification", async () => {
+  test("an alert that fires again is sent even after the clock was set back", async () => {
     const { raise, pass, told, clock } = begin({ after: "1m" });
     await raise(CRITICAL);
     await pass(2 * MINUTE);
@@ -534,7 +534,7 @@ describe("a wall clock that is set back by an hour", () => {
 });
 
 describe("a handler that is defined while an alert is firing", () => {
-  test("is notified after its delay, but not of an acknowledged alert", async () => {
+  test("a new handler is notified of unacknowledged firing alerts after its delay", async () => {
     const { raise, pass, told, take, service, fake } = begin({ match: "FALSE" });
     await raise(CRITICAL);
     await raise(CRITICAL, "other");
@@ -547,7 +547,7 @@ describe("a handler that is defined while an alert is firing", () => {
     expect(fake.ids()).toEqual(["other"]);
   });
 
-  test("continues from its last notification when it gets `repeat`", async () => {
+  test("reminders count from the last notification when `repeat` is added to a handler", async () => {
     const { raise, pass, told, service } = begin({});
     await raise(CRITICAL);
     expect(told()).toEqual([CRITICAL]);

@@ -14,7 +14,7 @@ test.each([
   ["has failed for five seconds", { failure: { sinceMs: 0 } }, 5, 185],
   ["has failed for ten seconds", { failure: { sinceMs: 0 } }, 10, 0],
   ["was rejected", { failure: { sinceMs: 0, isRefused: true } }, 1, 0],
-])("the second person is due on time after a page that %s", (_, facts, now, due) => {
+])("the second person's page is due on time (the first page %s)", (_, facts, now, due) => {
   const { pages } = planPages({
     stages: [{ loop: 0, lanes: [[person("anna"), person("ben")]] }],
     isCounted: false,
@@ -67,7 +67,7 @@ function playLane(lane, startMs, waitMs) {
   return { isReached: waitedMs > 0, endMs: startMs + lostMs + (waitedMs && (waitMs ?? waitedMs)) };
 }
 
-test("in any policy, each working contact method is due when the waits of the earlier ones have passed", () => {
+test("each working contact method is due after the waits of the earlier ones, in any policy", () => {
   const property = fc.property(fc.array(stageArb, { minLength: 2, maxLength: 4 }), (drawn) => {
     const stages = structuredClone(drawn);
     const all = [];
@@ -132,7 +132,7 @@ test.each([
   expect(planSteps([..."abcd"].map(person), facts).map(({ atMs }) => atMs)).toEqual(times);
 });
 
-test("a page that belongs to no step counts only for the first step of that person", () => {
+test("a page without a stored step counts as that person's first step", () => {
   expect(planSteps([..."aba"].map(person), { a: sent(10) }).map(({ isSent }) => isSent)).toEqual([
     true,
     false,

@@ -30,7 +30,7 @@ test.each([
   ["a relapse at a handler", "hook", { since: time(0), relapse: time(50) }, {}, false],
   ["the end of a hold", "hook", { since: time(0) }, { expiry: { isAfterHold: true } }, true],
 ])(
-  "an escalation restarts or continues as expected after %s",
+  "only a new incident or a relapse restarts an escalation (%s)",
   (_, id, incident, more, isRestarted) => {
     const a = new PagedAlert();
     a.page(a[id], 0).state = { incident };
@@ -46,7 +46,7 @@ test.each([
   [{ caughtUpFor: "people" }, { receiver: MOVED }, true],
   [{ caughtUpFor: "people" }, { level: CRITICAL }, true],
 ])(
-  "an alert that fires again with %j, after a notification with %j, continues its escalation: %p",
+  "only a separate past incident starts a new escalation (event: %j, last notification: %j, continues: %p)",
   (more, sent, keeps) => {
     const a = new PagedAlert();
     a.page(a.anna, 0, { level: OK, ...sent });
@@ -79,7 +79,7 @@ test.each([
   ],
   ["a later event", (a) => Object.assign(a.state.incident, { relapse: time(401) }), 0, false],
 ])(
-  "the escalation timer is set correctly after the relapse of %s",
+  "a rota's escalation timer is adjusted when an alert fires again (%s)",
   (_, change, second, isRestarted) => {
     const a = new PagedAlert();
     a.page(a.anna, 0).page(a.hook, 400).state.incident = { since: time(0), relapse: time(400) };
@@ -93,7 +93,7 @@ test.each([
   },
 );
 
-test("a new handler continues the oldest escalation timer of its rota, or of a removed rota", () => {
+test("a handler that is added to a rota takes over the rota's oldest escalation timer", () => {
   const a = new PagedAlert();
   const taken = (record) => secondOf(timers.sinceBeforeEdit(a.context, record, a.state));
   for (const [id, second] of Object.entries({ ben: -10, zoe: -20, hook: -30 }))
@@ -110,7 +110,7 @@ test("a new handler continues the oldest escalation timer of its rota, or of a r
   expect(taken(a.anna)).toBe(Infinity);
 });
 
-test("a higher level restarts the timers of those who were not notified of it, and pages the assignee at once", () => {
+test("a higher level pages the assignee at once, and restarts the other people's timers", () => {
   const a = new PagedAlert();
   a.page(a.chris, 100, { time: time(100) }).zoe.log.records.clear();
   timers.restartEscalations(a.context, eventAt(100), "ben");
@@ -128,7 +128,7 @@ test.each([
   ["zoe", 200, ["ben soon"]],
   ["anna", 0, []],
 ])(
-  "if %s was paged before a silence, ben's timer counts from second %i",
+  "a silence restarts a person's timer only if the rota has not been paged yet (paged: %s, timer starts at %i s)",
   (paged, second, saved) => {
     const a = new PagedAlert();
     a.page(a[paged], 0).chris.escalation.sinceMs = AT_ONCE;
@@ -146,7 +146,7 @@ test.each([
   },
 );
 
-test("a page counts as queued from the first decision to send it until a decision to wait", () => {
+test("a page counts as queued from the decision to send it until it is postponed", () => {
   const a = new PagedAlert();
   a.ben.log.handler.groups = { sendsAtMs: (_, dueMs) => dueMs + 5_000 };
   const decide = (now, decision) =>
@@ -171,7 +171,7 @@ test.each([
   [{ who: "anna" }, { since: time(70) }, []],
   [{ who: "anna" }, { back: undefined }, []],
 ])(
-  "after the acknowledgement %j, an alert that fires again with %j notifies %j",
+  "those who acknowledged an alert are notified when it fires again (acknowledgement: %j, incident: %j, notified: %j)",
   (ack, incident, expected) => {
     const a = new PagedAlert();
     for (const id of ["anna", "ben", "hook"]) a.page(a[id], 60, { level: OK, time: time(60) });
@@ -187,7 +187,7 @@ test.each([
   [-50, 0, true, [-50, -50, 200]],
   [500, 30, true, [-30, 70, 170]],
 ])(
-  "at second %i, setting the clock back by %i s moves the timers: %p",
+  "escalation timers follow a clock that is set back (now: %i s, set back by %i s, moved: %p)",
   (now, back, moves, times) => {
     const a = new PagedAlert();
     a.page(a.anna, 100).anna.refresh = { atMs: ms(200) };
@@ -202,7 +202,7 @@ test.each([
   },
 );
 
-test("an escalation line contains only the records of its own rota", () => {
+test("a rota's escalation considers only the notification records of that rota", () => {
   const a = new PagedAlert();
   a.chris.log.records.clear();
   const lines = [a.anna, a.hook, a.plain].map((one) => timers.lineOf(a.context, one));
@@ -217,11 +217,16 @@ test.each([
   [[[method(9, WARNING), method(5)]], 5],
   [[[method(5, WARNING), method(3, WARNING)], [], [method(4)], [method(7)]], 7],
   [[[method(5, WARNING)]], Infinity],
-])("with the contact methods %j, the first page is sent after %p ms", (people, delayMs) => {
-  const a = new PagedAlert([{ lanes: [people.map((methods) => stepOf("anna", { methods }))] }]);
-  const delays = [a.anna, a.hook, a.plain].map(({ log }) => firstDelayMs(log.handler, CRITICAL, 0));
-  expect(delays).toEqual([delayMs, 600_000, 0]);
-});
+])(
+  "the first page waits for the delay of the first usable contact method (%j: %p ms)",
+  (people, delayMs) => {
+    const a = new PagedAlert([{ lanes: [people.map((methods) => stepOf("anna", { methods }))] }]);
+    const delays = [a.anna, a.hook, a.plain].map(({ log }) =>
+      firstDelayMs(log.handler, CRITICAL, 0),
+    );
+    expect(delays).toEqual([delayMs, 600_000, 0]);
+  },
+);
 
 test.each([
   ["nobody knows of it", 600, () => {}, [600, 600]],
@@ -243,7 +248,7 @@ test.each([
     [0, 0],
   ],
 ])(
-  "an incident that continued during an outage gets the right escalation head start if %s",
+  "the time that an incident fired during an outage counts towards its escalation only if it still needs a page (%s)",
   (_, lasted, change, seconds) => {
     const a = new PagedAlert();
     a.anna.log.handler.escalation.afterMs = () => 600_000;
@@ -261,7 +266,7 @@ test.each([
   [300, -200],
   [900, -500],
 ])(
-  "an alert that has fired for %i s at second 100 escalates as if it began at second %i",
+  "an escalation is credited with the time that its alert has already fired (%i s, timer starts at %i s)",
   (lasted, second) => {
     const a = Object.assign(new PagedAlert(), { now: 100 });
     const moved = [a.hook, a.plain].map((one) => advanceEscalation(a.context, one, lasted * 1000));

@@ -63,7 +63,7 @@ const EDITS = [
 ];
 
 test.each(EDITS)(
-  "when the receivers change from %j to %j while the server is down, the notifications are %j",
+  "an edit of the receivers while the server is down notifies the right ones (from %j to %j: %j)",
   async (before, after, expected) => {
     const { restart, settle } = await firing(...before);
     await restart(after);
@@ -74,7 +74,7 @@ test.each(EDITS)(
 );
 
 test.each(EDITS)(
-  "when the receivers change from %j to %j, the notifications are %j",
+  "an edit of the receivers notifies the right ones (from %j to %j: %j)",
   async (before, after, expected) => {
     const { service, define, settle } = await firing(...before);
     service.nodes.closeInline(TOPIC);
@@ -89,7 +89,7 @@ test("a state that an alert node restores is not sent again", async () => {
   expect(await settle()).toEqual([]);
 });
 
-test("an alert that was resolved with its task is sent again when the task comes back", async () => {
+test("an alert that was resolved by removing its task is sent again when the task returns", async () => {
   const { service, define, settle } = await firing("a");
   service.publish({ ...alert, level: OK, time: { ms: alert.time.ms + 1, ns: 0 } }, "local");
   expect(await settle()).toEqual(["a OK"]);

@@ -36,13 +36,13 @@ function afterOwnRequest({ nowMs = 10_100, peersKeepLog = true, inNewTopic = und
 }
 
 describe("another member reports a newer level", () => {
-  test("the record is unsure if that member did not know of this member's request", () => {
+  test("the receiver's level counts as unknown if two members sent without knowing of each other", () => {
     const { record, learn } = afterOwnRequest();
     learn(2_000, CRITICAL);
     expect([record.sentLevel, record.isUnsure]).toEqual([CRITICAL, true]);
   });
 
-  test("the record stays sure if that member knew of this member's notification, also after its next report", () => {
+  test("the receiver's level stays known if the peer sent after learning of this member's notification", () => {
     const { record, learn } = afterOwnRequest();
     const entry = {
       decided: { time: at(2_000), level: CRITICAL },
@@ -57,13 +57,16 @@ describe("another member reports a newer level", () => {
   test.each([
     ["existed when this member's request ended makes the record unsure", 9_000, true],
     ["began after this member's request leaves the record sure", 11_000, false],
-  ])("if the report is late, a level that %s", (_, ms, isUnsure) => {
-    const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
-    learn(ms, CRITICAL);
-    expect(record.isUnsure).toBe(isUnsure);
-  });
+  ])(
+    "a peer's late report casts doubt on the receiver's level only if the requests may have overlapped (a level that %s)",
+    (_, ms, isUnsure) => {
+      const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
+      learn(ms, CRITICAL);
+      expect(record.isUnsure).toBe(isUnsure);
+    },
+  );
 
-  test("the record stays sure if the other members run an older release", () => {
+  test("the receiver's level stays known if the peers run an older release", () => {
     const { record, learn } = afterOwnRequest({ peersKeepLog: false });
     learn(2_000, CRITICAL);
     expect(record.isUnsure).toBe(false);
@@ -73,14 +76,17 @@ describe("another member reports a newer level", () => {
 test.each([
   ["before this member's request has ended is sent again", 2_000, true],
   ["after this member's request is not sent again", 11_000, false],
-])("after a script edit, a level that other members reported %s", (_, ms, isUnsure) => {
-  const inNewTopic = { time: at(ms), level: CRITICAL };
-  const { record, move } = afterOwnRequest({ nowMs: 60_000, inNewTopic });
-  move();
-  expect(record.isUnsure).toBe(isUnsure);
-});
+])(
+  "a script edit resends a peer's level only if the requests may have overlapped (a level reported %s)",
+  (_, ms, isUnsure) => {
+    const inNewTopic = { time: at(ms), level: CRITICAL };
+    const { record, move } = afterOwnRequest({ nowMs: 60_000, inNewTopic });
+    move();
+    expect(record.isUnsure).toBe(isUnsure);
+  },
+);
 
-test("requests in quick succession or from a backlog keep referring to the peer's notification that they follow", () => {
+test("requests in quick succession all record the same peer notification as their predecessor", () => {
   const own = { key: at(2_000), level: OK, endedAtMs: 10_000 };
   const before = sent(2_000, OK, { follows: at(1_000) });
   const endMs = own.endedAtMs + CROSSED_REQUEST_WINDOW_MS;
@@ -93,14 +99,14 @@ test("requests in quick succession or from a backlog keep referring to the peer'
   expect(followsOf({ ...record, sent: newer }, at(10_500), endMs)).toEqual(at(3_000));
 });
 
-test("a peer's older notification leaves the record unsure if the local request has an unknown outcome", () => {
+test("the receiver's level stays unknown while this member's newer request has no outcome", () => {
   const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
   record.ownRequest = { key: at(3_000), level: CRITICAL, endedAtMs: 10_000 };
   learn(2_000, OK);
   expect([record.sentLevel, record.isUnsure]).toEqual([OK, true]);
 });
 
-test("a record is unsure if this member has overwritten a peer's level by sending an older event", () => {
+test("the receiver's level counts as unknown after this member sent an older event than its peer", () => {
   const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
   record.accept(sent(1_000, WARNING, { key: at(2_000) }));
   learn(2_000, CRITICAL, {
@@ -110,7 +116,7 @@ test("a record is unsure if this member has overwritten a peer's level by sendin
   expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
 });
 
-test("a record is unsure if another member skipped a level without knowing of the last notification", () => {
+test("the receiver's level counts as unknown if a peer skipped an event based on an outdated notification", () => {
   const { record, learn } = afterOwnRequest();
   learn(2_000, CRITICAL, {
     decided: { time: at(2_000), level: CRITICAL },
@@ -119,7 +125,7 @@ test("a record is unsure if another member skipped a level without knowing of th
   expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
 });
 
-test("a record is unsure if another member has deferred newer events, and knows of no notification", () => {
+test("the receiver's level counts as unknown if a peer deferred newer events without seeing any notification", () => {
   const { record, learn } = afterOwnRequest();
   learn(2_000, OK, { decided: { time: BEFORE_ALL, level: OK }, sent: undefined });
   expect([record.sentLevel, record.isUnsure]).toEqual([WARNING, true]);
@@ -129,7 +135,7 @@ test.each([
   ["at about the same time", 100, true],
   ["an interval apart", 3_000, false],
 ])(
-  "a group is resent only if two members' messages may have crossed: they are sent %s",
+  "a group is resent only if the messages of two members may have overlapped (sent %s)",
   (_, apartMs, isResent) => {
     const group = new NotificationGroup({ by: [], waitMs: 0, intervalMs: 3_000 }, "", "t", "h");
     const sent = (id, level, atMs, by) => {

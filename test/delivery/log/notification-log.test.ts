@@ -40,7 +40,7 @@ function start(handler, disk = { database: new MemoryDatabase(), store: new Memo
   return { ...made, disk, fake, pass, raise };
 }
 
-test("the sweep sends a notification whose wake-up was lost, once, and counts the repair", async () => {
+test("the periodic sweep sends a notification whose timer was lost", async () => {
   const { service, clock, pass, raise } = start({});
   raise(WARNING);
   expect(await pass(1)).toEqual([WARNING]);
@@ -61,7 +61,7 @@ test("a permanent failure is not repeated by the sweep or after a restart", asyn
   expect(await start({}, first.disk).pass(130)).toEqual([]);
 });
 
-test("a request starts only after its record is committed, so its recovery is still sent after a kill", async () => {
+test("a notification is recorded on disk before its request starts", async () => {
   const first = start({ group: { wait: "1s" } });
   const steps = [];
   first.disk.database.commitNow = () => steps.push("commit");
@@ -73,7 +73,7 @@ test("a request starts only after its record is committed, so its recovery is st
   expect(await start({ group: { wait: "1s" } }, first.disk).pass(3)).toEqual([OK]);
 });
 
-test("queued level changes of an alert share one commit, and are stored as unsure until the last is sent", async () => {
+test("the queued level changes of an alert share one disk commit", async () => {
   const { clock, disk, fake, raise } = start({});
   const steps = [];
   const responses = [];
@@ -155,7 +155,7 @@ test("a log entry survives its encoding, and a damaged one is rejected", () => {
   }
 });
 
-test("after a recovery with an unknown outcome, the alert is sent again, and so is a later higher level", async () => {
+test("an alert is sent again after a recovery with an unknown outcome", async () => {
   const { fake, pass, raise } = start({ after: "2s" });
   raise(CRITICAL);
   expect(await pass(3)).toEqual([CRITICAL]);

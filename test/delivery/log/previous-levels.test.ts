@@ -16,7 +16,7 @@ function owner() {
   };
 }
 
-test("a recovery is a change although the owner never saw the alert", () => {
+test("a recovery counts as a change even on an owner that never saw the alert fire", () => {
   expect(owner()([OK, 20], [CRITICAL, 10])).toBe(true);
 });
 
@@ -27,13 +27,13 @@ test("an event that arrives after a newer one is compared with its own predecess
   expect(isChange([WARNING, 30], [WARNING, 20])).toBe(false);
 });
 
-test("an event does not count as a change if its producer missed an earlier change to that level", () => {
+test("a level that a peer has already reported does not count as a change again", () => {
   const isChange = owner();
   isChange([CRITICAL, 20], [OK, 10]);
   expect(isChange([CRITICAL, 30], [OK, 10])).toBe(false);
 });
 
-test("an alert that returns to the level that another owner sent is sent again, although match hid the level between", async () => {
+test("a return to the last sent level is sent again, even if `match` rejected the level in between", async () => {
   const fake = new FakeKind();
   const { service } = bench([fake.kind()]);
   const sent = { level: CRITICAL, time: { ms: 10, ns: 0 } };

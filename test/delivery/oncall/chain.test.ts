@@ -98,7 +98,7 @@ test("`next` applies only to the rotas of a step, and the fallback handler comes
   ]);
 });
 
-test("each lane has its own ID, which stays when an edit inserts a step", () => {
+test("each escalation path keeps its ID when an edit inserts a step", () => {
   const idsOf = (steps) =>
     chainOf([long(steps)])
       .orderAt(0)
@@ -118,7 +118,7 @@ test("the escalation order depends only on the given time, not on earlier lookup
   }
 });
 
-test("a handoff starts a new round only if it is in the first step that has somebody on call", () => {
+test("a handoff restarts the escalation only if it affects the first staffed step", () => {
   const orderOf = (...steps) => chainOf([long(steps)]).orderAt(1_500);
   const named = step([], { people: ["chris"] });
   expect(orderOf(named, step(["ops"]))).toMatchObject({ sinceMs: 0, untilMs: 2_000 });
@@ -134,7 +134,7 @@ test.each([
   ["pager", ["pager", "ben0 ben1+60 ben2+180", "chris0 chris1+60 chris2+180"]],
   ["other", []],
 ])(
-  "a reassignment from anna to %s starts at that contact method, and never escalates on a timer",
+  "a reassignment pages the chosen contact method first, and does not escalate on a timer (to %s)",
   (handler, lines) => {
     const steps = chainOf([short("db", 5)], FALLBACK).reassignedTo(handler, "anna", 0);
     const textOf = ({ afterMs, handler }) => (afterMs === 0 ? handler : `${handler}+${afterMs}`);

@@ -36,7 +36,7 @@ test("the acknowledgement URL identifies the person notified", async () => {
 });
 
 describe("on call", () => {
-  test("escalates through each contact method, then the next person, then the fallback", async () => {
+  test("an alert escalates through each contact method, then to the next person, then to the fallback", async () => {
     const { raise, pass, heard } = begin({ rota: "storage", next: "15m", otherwise: "ops" });
     await raise(CRITICAL);
     expect(heard()).toEqual(["anna-0 3"]);
@@ -94,21 +94,24 @@ describe("on call", () => {
   test.each([
     ["only the person on call", ["anna", "ben"], ["anna-0 0"]],
     ["the person of the previous shift", ["chris"], expect.arrayContaining(["anna-0 0"])],
-  ])("if an alert's owner fails, %s gets the recovery", async (_, line, expected) => {
-    const { change, clock, directory, heard, pass, raise, service } = begin({
-      rota: "storage",
-      next: "15m",
-    });
-    const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
-    await pass(0.1);
-    if (line[0] !== "anna") Object.assign(directory, { line, since: clock.now().ms });
-    change();
-    service.sink.takenOver(raised);
-    service.sink.accept(raised, "data time");
-    await raise(OK);
-    await pass(1);
-    expect(heard().filter((text) => text.endsWith(` ${OK}`))).toEqual(expected);
-  });
+  ])(
+    "the recovery is still sent after the alert's owner fails (to %s)",
+    async (_, line, expected) => {
+      const { change, clock, directory, heard, pass, raise, service } = begin({
+        rota: "storage",
+        next: "15m",
+      });
+      const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
+      await pass(0.1);
+      if (line[0] !== "anna") Object.assign(directory, { line, since: clock.now().ms });
+      change();
+      service.sink.takenOver(raised);
+      service.sink.accept(raised, "data time");
+      await raise(OK);
+      await pass(1);
+      expect(heard().filter((text) => text.endsWith(` ${OK}`))).toEqual(expected);
+    },
+  );
 
   test("a test notification goes to the first person on call, and planned notifications name each person", async () => {
     const { raise, heard, service } = begin({ rota: "storage", next: "15m" });
@@ -122,7 +125,7 @@ describe("on call", () => {
   test.each([
     [{}, "oncall: a rota is required, for example rota: storage"],
     [{ rota: "x", next: -1 }, "oncall: next must not be negative; use a value such as next: 15m"],
-  ])("%j is rejected", (options, error) => {
+  ])("an invalid on-call handler is rejected (%j)", (options, error) => {
     const { service } = begin({ rota: "storage" });
     expect(service.handlers.check(spec({ kind: "oncall", options }))).toContain(error);
   });

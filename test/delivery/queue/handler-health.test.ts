@@ -44,7 +44,7 @@ test("a successful send clears the failure, and logs the failures that were not 
   expect(logged.length).toBe(2);
 });
 
-test("a send by another member clears the failure here, too", () => {
+test("a successful send by a peer clears the handler's failure on this member", () => {
   const { health } = opened();
   health.failed({ id: "a" }, "refused");
   health.sentElsewhere({ id: "a" });

@@ -121,7 +121,7 @@ describe("failed sends", () => {
     expect(b.queue.health.reason).toBe("");
   });
 
-  test("consecutive failures also fail the queued events, without a request for each", async () => {
+  test("after several consecutive failures, the queued events fail without being sent", async () => {
     const b = new Bench({ inFlightMax: CONSECUTIVE_FAILURES - 1 });
     const ids = Array.from({ length: 100 }, (_, i) => `id-${i}`);
     for (const id of ids) b.tell(id);
@@ -136,7 +136,7 @@ describe("failed sends", () => {
     expect(b.ends.at(-1)).toBe("late1:sent");
   });
 
-  test("an occasional response keeps the queued events from failing without an attempt", async () => {
+  test("every queued event is attempted as long as the receiver responds occasionally", async () => {
     const b = new Bench({ inFlightMax: 1 });
     for (let i = 0; i < 100; i++) b.tell(`id-${i}`);
     for (let i = 0; i < 100; i++) await b.end(i, i % 5 === 4 ? REJECTED : RETRY);
@@ -169,20 +169,17 @@ describe("failed sends", () => {
 test.each([
   [2_000, 1_999],
   [9_000_000, 299_999],
-])(
-  "a receiver's request to pause for %d ms is honoured, up to a limit",
-  async (afterMs, before) => {
-    const b = new Bench();
-    const told = b.tell("a1");
-    await b.end(0, { ...RETRY, afterMs });
-    expect(b.ends).toEqual([]);
-    expect(b.queue.isWaiting(told)).toBe(true);
-    await b.advance(before);
-    expect(b.started.length).toBe(1);
-    await b.advance(1);
-    expect(b.started.length).toBe(2);
-  },
-);
+])("a receiver's request to pause is honoured up to a limit (%d ms)", async (afterMs, before) => {
+  const b = new Bench();
+  const told = b.tell("a1");
+  await b.end(0, { ...RETRY, afterMs });
+  expect(b.ends).toEqual([]);
+  expect(b.queue.isWaiting(told)).toBe(true);
+  await b.advance(before);
+  expect(b.started.length).toBe(1);
+  await b.advance(1);
+  expect(b.started.length).toBe(2);
+});
 
 test("an event with nothing to send ends without an attempt", async () => {
   const b = new Bench({ inFlightMax: 1 });

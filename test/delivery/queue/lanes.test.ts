@@ -8,7 +8,7 @@ import { bench, event, FakeKind, quiet, spec } from "../../alert/support.ts";
 test.each([
   ["single alerts", {}],
   ["groups", { group: { by: ["channel", "host"], wait: "1s" } }],
-])("%s for a quiet channel are sent while a busy channel is throttled", async (_, settings) => {
+])("a throttled channel does not delay a quiet channel (%s)", async (_, settings) => {
   const sent: string[] = [];
   let isThrottled = true;
   const kind: HandlerKind = {

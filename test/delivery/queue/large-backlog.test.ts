@@ -69,7 +69,7 @@ test("a queue frees its started entries for garbage collection while others stil
 });
 
 test.each([0, 10])(
-  "a retry budget reads the capacity of a queue with %d free slots only once per round",
+  "a retry budget reads a queue's capacity only once per round (%d free slots)",
   (free) => {
     let counts = 0;
     const budget = new RetryBudget(() => {

@@ -37,7 +37,7 @@ test.each([
   ["only a command works", [PAGER, EXEC], [PAGER], "local"],
   ["there is only a command", [EXEC], [], "remote"],
 ])(
-  "on a member without peers, only unreachable receivers are marked as cut off if %s",
+  "a member without peers marks only its unreachable receivers as cut off (%s)",
   async (_, urls, lost, reach) => {
     const { down, reachability, tick } = await watched(urls);
     down.push(...lost);
@@ -68,17 +68,20 @@ test("a receiver that is reachable again stays marked as cut off until the membe
 test.each([
   [[PAGER, EXEC], PARTLY_CUT_OFF_MS_MAX],
   [[PAGER], CUT_OFF_MS_MAX],
-])("with the receivers %j, failing probes delay requests for at most %i ms", async (urls, ms) => {
-  const { down, reachability, tick } = await watched(urls);
-  down.push(PAGER);
-  const statuses = [];
-  for (const step of [1_000, ms - 1_000, 1_000]) {
-    await tick(true, step);
-    reachability.release();
-    statuses.push(reachability.statusOf(PAGER));
-  }
-  expect([...statuses, reachability.reach]).toEqual(["cut off", "cut off", "open", "assumed"]);
-});
+])(
+  "failing probes delay requests only briefly (receivers: %j, at most %i ms)",
+  async (urls, ms) => {
+    const { down, reachability, tick } = await watched(urls);
+    down.push(PAGER);
+    const statuses = [];
+    for (const step of [1_000, ms - 1_000, 1_000]) {
+      await tick(true, step);
+      reachability.release();
+      statuses.push(reachability.statusOf(PAGER));
+    }
+    expect([...statuses, reachability.reach]).toEqual(["cut off", "cut off", "open", "assumed"]);
+  },
+);
 
 test.each([
   ["is aborted if its host accepts no connection", [PAGER], 0, 1],

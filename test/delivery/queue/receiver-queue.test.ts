@@ -122,7 +122,7 @@ describe("500 alerts at once", () => {
     ["thirty a minute", () => perWindow(30, 60_000), 1_000, BURST],
     ["twenty a second", () => bucket(20, 50, true), 25, BURST],
   ])(
-    "are sent to a receiver with a rate limit of %s, with few requests throttled",
+    "a burst of 500 alerts is sent with few throttled requests (rate limit: %s)",
     async (...given) => {
       const [, counting, idealS, refusedMost] = given;
       const world = new World();
@@ -136,7 +136,7 @@ describe("500 alerts at once", () => {
     },
   );
 
-  test("do not delay a handler with another receiver", async () => {
+  test("a burst of 500 alerts does not delay a handler with another receiver", async () => {
     const world = new World();
     const busy = world.handler("slack", perWindow(1, 1_000));
     const healthy = world.handler("pager", TAKES_ALL);
@@ -150,7 +150,7 @@ describe("500 alerts at once", () => {
 });
 
 describe("a receiver without a rate limit", () => {
-  test("gets the maximum number of concurrent requests after a few round trips", async () => {
+  test("a receiver without a rate limit gets the maximum number of concurrent requests after a few round trips", async () => {
     const world = new World();
     const queue = world.handler("pager", TAKES_ALL);
     for (let i = 0; i < 500; i++) world.push(queue, `id${i}`);
@@ -162,7 +162,7 @@ describe("a receiver without a rate limit", () => {
     expect(most).toBe(DELIVERY_LIMITS.inFlightMax);
   });
 
-  test("gets requests at full speed again after it stops throttling", async () => {
+  test("a receiver without a rate limit gets requests at full speed again after it stops throttling", async () => {
     const world = new World();
     let takes = perWindow(1, 1_000);
     const queue = world.handler("slack", (now) => takes(now));
@@ -177,7 +177,7 @@ describe("a receiver without a rate limit", () => {
 });
 
 describe("the receiver queue", () => {
-  test("is shared by all handlers whose receivers have the same name", async () => {
+  test("handlers with the same receiver share one queue", async () => {
     const world = new World();
     const counting = perWindow(1, 1_000);
     const queues = Array.from({ length: 50 }, () => world.handler("slack", counting));
@@ -187,7 +187,7 @@ describe("the receiver queue", () => {
     expect(world.refused).toBeLessThanOrEqual(12);
   });
 
-  test("sends the highest level first, and keeps the order of each alert's events", async () => {
+  test("the receiver queue sends the highest level first, and keeps the order of each alert's events", async () => {
     const world = new World();
     const queue = world.handler("slack", perWindow(1, 1_000));
     for (let i = 0; i < 20; i++) world.push(queue, `first${i}`);
@@ -205,7 +205,7 @@ describe("the receiver queue", () => {
     expect(world.ends.every((end) => end === "sent")).toBe(true);
   });
 
-  test("does not starve a recovery while critical alerts keep arriving", async () => {
+  test("the receiver queue does not starve a recovery while critical alerts keep arriving", async () => {
     const world = new World();
     const queue = world.handler("slack", perWindow(1, 1_000));
     for (let i = 0; i < 20; i++) world.push(queue, `first${i}`);
@@ -218,7 +218,7 @@ describe("the receiver queue", () => {
     expect(world.messages()).toContain("recovered");
   });
 
-  test("pauses when a failing receiver specifies a retry delay", async () => {
+  test("the receiver queue pauses when a failing receiver specifies a retry delay", async () => {
     const world = new World();
     const queue = world.handler("pager", TAKES_ALL);
     world.answer = { kind: "retry", error: "503", afterMs: 30_000 };
@@ -231,7 +231,7 @@ describe("the receiver queue", () => {
     expect(world.told.length).toBe(100);
   });
 
-  test("fails an event only after its receiver has accepted nothing for an hour", async () => {
+  test("the receiver queue fails an event only after its receiver has accepted nothing for an hour", async () => {
     const world = new World();
     const queue = world.handler("slack", () => ({ afterMs: 300_000 }));
     world.push(queue, "a");

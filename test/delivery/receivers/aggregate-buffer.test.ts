@@ -37,7 +37,7 @@ test.each([
   ["killed", false],
   ["ended", true],
 ])(
-  "events of an interval in which the process is %s are aggregated after the restart",
+  "the events of an unfinished interval are aggregated after a restart (the process is %s)",
   async (_, isEnded) => {
     const disk = new MemoryDatabase();
     const before = begin(disk);

@@ -87,7 +87,7 @@ test.each([
     (a) => Object.assign(a.page(a.zoe, 0).zoe.log.handler.escalation.onCall, { person: "ben" }),
     ["ben", "plain"],
   ],
-])("an acknowledgement is passed on to the right receivers if %s", (_, more, change, informed) => {
+])("an acknowledgement is passed on to the right receivers (%s)", (_, more, change, informed) => {
   const { a, having, responses } = open();
   a.chris.log.records.clear();
   change(a);
@@ -102,7 +102,7 @@ test.each([
   ["ben", "anna", []],
   ["zoe", "anna", []],
 ])(
-  "if %s acknowledges after %p, those who need a recovery although they were not paged are %j",
+  "a person who takes over an acknowledged alert is marked to get its recovery (%s after %p: %j)",
   (who, firstBy, owed) => {
     const { a, having, responses } = open();
     responses.acknowledged("t", { id: "a", who, firstBy });
@@ -125,7 +125,7 @@ test.each([
   ["nobody", CRITICAL, [], []],
   ["plain", CRITICAL, [], []],
 ])(
-  "a reassignment to %s at level %i re-evaluates the records of %j",
+  "a reassignment re-evaluates only the handlers that it affects (to %s at level %i: %j)",
   (to, level, woken, marked) => {
     const { a, having, responses } = open();
     a.state.level = level;
@@ -140,7 +140,7 @@ test.each([
   [{}, CRITICAL],
   [undefined, OK],
 ])(
-  "a reassignment reopens a resolved event only if it is still escalating: %p",
+  "a reassignment reopens a resolved event only if the event is still escalating (%p)",
   (escalating, level) => {
     const { a, responses } = open();
     a.plain.skip(eventAt(1, { level: OK }));

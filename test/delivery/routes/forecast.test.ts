@@ -84,7 +84,7 @@ test.each(
     [one, false, "steps and loops", 330],
   ]),
 )(
-  "with %j, group: %p and %s, each page is sent at the time that was forecast at %i s",
+  "each page is sent at its forecast time (%j, group: %p, %s, forecast at %i s)",
   (changes, group, form, second) => {
     const site = start(group, changes, form === "a rota" ? SHORT_FORM : STEPS);
     site.at(5).raise("db", "h1", CRITICAL);
@@ -103,7 +103,7 @@ test.each(
 );
 
 test.each([false, true])(
-  "with group: %p, the predicted recipients of an alert take a coming handoff into account",
+  "the predicted recipients of an alert take a coming handoff into account (group: %p)",
   (group) => {
     const site = start(group, { handoff: 2 });
     const [{ people }] = site

@@ -189,11 +189,11 @@ test.each([
     { ackMs: 5, reopensGroups: true },
     { reopens: false },
   ],
-])("a group sends and records the right alerts if %s", (_, alerts, options, expected) => {
+])("a group sends and records the right alerts (%s)", (_, alerts, options, expected) => {
   expect(plan(alerts, options)).toMatchObject(expected);
 });
 
-test("of two simultaneous acknowledgements, the pager gets the last", () => {
+test("the pager gets the later of two simultaneous acknowledgements", () => {
   const alerts = ["anna", "ben"].map((who) => ({ ackMs: 5, who }));
   expect(plan(alerts).ack.who).toBe("ben");
 });

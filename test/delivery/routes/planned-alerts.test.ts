@@ -130,7 +130,7 @@ test.each([
     false,
   ],
   ["it has no recoveries", SILENT, NO_RECOVERIES.stage, false],
-])("an alert is muted and postponed as expected if %s", (_, alert, stage, isPostponed) => {
+])("an alert is muted and postponed as expected (%s)", (_, alert, stage, isPostponed) => {
   const one = plan({ flags: FIRING, ...alert });
   expect([one.mutedBy?.stage, one.isPostponed]).toEqual([stage, isPostponed]);
 });

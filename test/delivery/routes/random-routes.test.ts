@@ -96,7 +96,7 @@ function disturb(site: RoutedCluster, text: string, random: SeededRandom): void 
 }
 
 test.each([1, 3])(
-  "with %d members, kills, reloads and failing receivers lose no alert and no recovery",
+  "no alert or recovery is lost through kills, reloads and failing receivers (%d members)",
   (members) => {
     for (const seed of seeds(members === 1 ? 3 : 1, 150)) {
       const scenario = scenarioOf(seed);

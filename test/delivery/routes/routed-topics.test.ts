@@ -65,14 +65,17 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
   test.each([
     ["has other text in its ID", "prometheus", "h1 has alertname=up"],
     ["has the ID of a rule's alert in another topic", "disk", "alertname=up"],
-  ])("a script's alert gets its latest tags even if it %s", (_, topic, id) => {
-    const site = start(file(), ["disk"]);
-    site.raise("prometheus", "alertname=up", CRITICAL, { alertname: "up" });
-    site.raise(topic, id, CRITICAL, { alertname: "up", path: "/" }, "script");
-    site.at(15).raise(topic, id, CRITICAL, { alertname: "up", path: "/var" }, "script");
-    for (const member of site.at(20).sim.members)
-      expect(serverOf(member).alerts.nodes.lastState(topic, id).tags.path).toBe("/var");
-  });
+  ])(
+    "a script's alert gets its latest tags even if it resembles a rule's alert (it %s)",
+    (_, topic, id) => {
+      const site = start(file(), ["disk"]);
+      site.raise("prometheus", "alertname=up", CRITICAL, { alertname: "up" });
+      site.raise(topic, id, CRITICAL, { alertname: "up", path: "/" }, "script");
+      site.at(15).raise(topic, id, CRITICAL, { alertname: "up", path: "/var" }, "script");
+      for (const member of site.at(20).sim.members)
+        expect(serverOf(member).alerts.nodes.lastState(topic, id).tags.path).toBe("/var");
+    },
+  );
 
   test("without routed topics, a script's alert in the topic `prometheus` is routed by its tags", () => {
     const site = start(file({ route: BY_SEVERITY }), []);
@@ -165,7 +168,7 @@ receivers:
     };
     const heard = (site) => site.received.map(({ to, event }) => `${to} ${event.level}`).sort();
 
-    test("notifies each of its integrations once, also while another one is down", () => {
+    test("a fallback notifies each integration of its receiver once, even while one is down", () => {
       const site = startWith(two);
       site.down.add("a");
       site.at(1).raise("db", "h1", CRITICAL);
@@ -176,7 +179,7 @@ receivers:
       expect(heard(site.at(220))).toEqual(["a 0", "a 3", "anna 0", "anna 3", "b 0", "b 3"]);
     });
 
-    test("pages its first rota, and then notifies its integrations", () => {
+    test("a fallback pages its receiver's first rota before the integrations", () => {
       const rotas = "[{steps: [{people: ben, wait: 10s}]}, {steps: [{people: anna}]}]";
       const site = startWith(`${two}, rota_configs: ${rotas}`);
       site.at(1).fire({ alertname: "up", severity: "critical" });
@@ -184,7 +187,7 @@ receivers:
       expect(heard(site.at(30))).toEqual(["a 3", "anna 3", "b 3", "ben 3"]);
     });
 
-    test("is overridden by a topic handler with the same ID for as long as that handler exists", () => {
+    test("a topic handler overrides a fallback receiver with the same ID", () => {
       const site = startWith(two);
       const options = { type: "webhook", config: { url: "http://hooks.test/own" } };
       const own = {
@@ -239,7 +242,7 @@ receivers:
     );
   const hosts = Array.from({ length: 20 }, (_, i) => `h${i}`);
 
-  test("a rota is paged per group with the route's timers, and a later alert at the next interval", () => {
+  test("a rota is paged once per group, according to the route's timers", () => {
     const route = `group_by: [alertname], ${BY_SEVERITY}`;
     const site = start(file({ route, pager: "rota_configs: [{rota: ops, group: true}]" }));
     site.rota(["phone"]);
@@ -288,7 +291,7 @@ receivers:
     ]);
   });
 
-  test("a recovery does not end an incident whose other alerts have yet to reach the person", () => {
+  test("a person gets no recovery while another alert of the incident is still waiting to be sent", () => {
     const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
     const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
     site.rota(["anna", "phone"]);
@@ -303,7 +306,7 @@ receivers:
   });
 
   test.each(["silenced", "acknowledged"])(
-    "a recovery does not page about another alert that is %s",
+    "a recovery does not trigger a page for another alert of the group (that alert is %s)",
     (how) => {
       const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
       const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
@@ -377,7 +380,7 @@ receivers:
     ]);
   });
 
-  test("a page labels alerts as new at a person's first contact method, but not at a later one", () => {
+  test("a page labels alerts as new only at a person's first contact method", () => {
     const site = start(
       file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, group: true}]" }),
     );
@@ -400,7 +403,7 @@ receivers:
     );
   });
 
-  test("a page does not describe a person as unreachable if their page was not due yet", () => {
+  test("a page describes a person as unreachable only if paging them was already due", () => {
     const steps = "[{rota: ops, next: 10s, wait: 5s}, {people: phone}]";
     const site = start(file({ route: BY_SEVERITY, pager: `rota_configs: [{steps: ${steps}}]` }));
     site.rota(["anna", "ben", "phone"]);
@@ -506,7 +509,7 @@ receivers:
     );
 
   test.each(["route", "handler"])(
-    "the incident of a %s is reopened once for each expired acknowledgement",
+    "an incident is reopened once for each expired acknowledgement (%s)",
     (how) => {
       const url = "http://hooks.test/pd";
       const pager = `pagerduty_configs: [{routing_key: k, url: "${url}"}]`;
@@ -559,7 +562,7 @@ receivers:
     [true, ["CRITICAL", "ack", "reopen", "OK"]],
     [false, ["CRITICAL", "CRITICAL", "ack", "ack", "reopen", "reopen", "OK", "OK"]],
   ])(
-    "a fallback with group: %p gets the acknowledgement, and is reopened when it expires",
+    "a fallback's incident is acknowledged, and reopened when the acknowledgement expires (group: %p)",
     (group, expected) => {
       const site = start(`route: {receiver: pager, group_wait: 1s, group_interval: 5s}
 receivers:
@@ -586,30 +589,36 @@ receivers:
   test.each([
     ["begins again if it had ended", 50, ["anna", "ben", "pd"]],
     ["continues if it had not", 10, ["ben", "pd"]],
-  ])("the escalation of an alert that is unacknowledged %s", (_name, second, expected) => {
-    const site = withFallback(false);
-    site.rota(["anna", "ben"]);
-    site.at(1).raise("db", "h1", CRITICAL);
-    site.at(second).acknowledge("db", "h1");
-    const { length } = site.at(60).received;
-    unacknowledge(site, "h1");
-    const later = site.at(300).received.slice(length);
-    expect(later.map(({ to }) => to)).toEqual(expected);
-    expect(later.at(-1).reopens).toBe(second === 50);
-  });
+  ])(
+    "unacknowledging an alert resumes its escalation (the escalation %s)",
+    (_name, second, expected) => {
+      const site = withFallback(false);
+      site.rota(["anna", "ben"]);
+      site.at(1).raise("db", "h1", CRITICAL);
+      site.at(second).acknowledge("db", "h1");
+      const { length } = site.at(60).received;
+      unacknowledge(site, "h1");
+      const later = site.at(300).received.slice(length);
+      expect(later.map(({ to }) => to)).toEqual(expected);
+      expect(later.at(-1).reopens).toBe(second === 50);
+    },
+  );
 
   test.each([
     ["an acknowledged incident reopens it", true, ["CRITICAL", "ack", "reopen"]],
     ["an unacknowledged incident only updates it", false, ["CRITICAL", "CRITICAL"]],
-  ])("at the fallback, an alert that joins %s", (_name, isAcknowledged, expected) => {
-    const site = withFallback(true);
-    site.rota(["anna"]);
-    site.at(1).raise("db", "h1", CRITICAL);
-    if (isAcknowledged) site.at(30).acknowledge("db", "h1");
-    site.at(40).raise("db", "h2", CRITICAL);
-    const received = site.at(100).received.filter(({ to }) => to === "pd");
-    expect(actionsOf({ received })).toEqual(expected);
-  });
+  ])(
+    "a new alert reopens a fallback's incident only if that incident is acknowledged (joining %s)",
+    (_name, isAcknowledged, expected) => {
+      const site = withFallback(true);
+      site.rota(["anna"]);
+      site.at(1).raise("db", "h1", CRITICAL);
+      if (isAcknowledged) site.at(30).acknowledge("db", "h1");
+      site.at(40).raise("db", "h2", CRITICAL);
+      const received = site.at(100).received.filter(({ to }) => to === "pd");
+      expect(actionsOf({ received })).toEqual(expected);
+    },
+  );
 
   test("a fallback gets a recovery even if an acknowledgement is due in the same message", () => {
     const site = withFallback(true);
@@ -639,22 +648,25 @@ receivers:
     test.each([
       [true, ["CRITICAL", "ack", "reopen", "CRITICAL"]],
       [false, ["CRITICAL", "ack", "CRITICAL", "CRITICAL"]],
-    ])("reopens the acknowledged incident once (reopen-groups: %p)", (reopensGroups, expected) => {
-      const site = acknowledged(reopensGroups);
-      killAll(site.at(20));
-      site.at(50).raise("db", "h2", CRITICAL);
-      site.at(150).raise("db", "h3", CRITICAL);
-      expect(actionsOf(site.at(300))).toEqual(expected);
-    });
+    ])(
+      "new alerts reopen an acknowledged PagerDuty incident only once (reopen-groups: %p)",
+      (reopensGroups, expected) => {
+        const site = acknowledged(reopensGroups);
+        killAll(site.at(20));
+        site.at(50).raise("db", "h2", CRITICAL);
+        site.at(150).raise("db", "h3", CRITICAL);
+        expect(actionsOf(site.at(300))).toEqual(expected);
+      },
+    );
 
-    test("reopens it if the acknowledged alert resolves at the same time", () => {
+    test("a new alert reopens the PagerDuty incident even if the acknowledged alert resolves at the same time", () => {
       const site = acknowledged(true);
       site.at(50).raise("db", "h1", OK);
       site.raise("db", "h2", CRITICAL);
       expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "reopen"]);
     });
 
-    test("reopens it after another acknowledged alert has resolved", () => {
+    test("a new alert reopens the PagerDuty incident after one of its acknowledged alerts has resolved", () => {
       const site = acknowledged(true);
       site.at(20).raise("db", "h2", CRITICAL);
       site.at(50).acknowledge("db", "h2");
@@ -666,7 +678,7 @@ receivers:
     });
 
     test.each(["mute", "rejecting"])(
-      "completes a failed reopening although the alert is silenced meanwhile (%s)",
+      "a failed request to reopen a PagerDuty incident is retried even after the alert is silenced (%s)",
       (failure) => {
         const site = acknowledged(true);
         site.at(50)[failure].add("pd");
@@ -688,14 +700,14 @@ receivers:
       expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "reopen", "ack", "reopen"]);
     });
 
-    test("does not reopen it if the alert is acknowledged before it is sent", () => {
+    test("a new alert that is acknowledged before being sent does not reopen the PagerDuty incident", () => {
       const site = acknowledged(true);
       site.at(50).raise("db", "h2", CRITICAL);
       site.at(52).acknowledge("db", "h2");
       expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "CRITICAL", "ack"]);
     });
 
-    test("does not reopen the incident that follows an acknowledged one", () => {
+    test("a new PagerDuty incident is not treated as acknowledged because the previous one was", () => {
       const site = acknowledged(true);
       site.at(50).raise("db", "h1", OK);
       site.at(80).raise("db", "h2", CRITICAL);
@@ -704,7 +716,7 @@ receivers:
     });
   });
 
-  test("PagerDuty gets one acknowledgement as soon as the whole group has one", () => {
+  test("PagerDuty gets one acknowledgement as soon as all alerts of the group are acknowledged", () => {
     const pager = 'pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]';
     const site = start(file({ route: BY_SEVERITY, pager }));
     for (const id of ["h1", "h2"]) site.raise("db", id, CRITICAL);

@@ -28,7 +28,7 @@ function restart(site: RoutedCluster, how: "kill" | "stop", index: number): void
 }
 
 describe.each(repeats([1, 3]))("with %d members", (members) => {
-  test("a group is sent after group_wait, again in full at each interval with a change, and at the repeat interval", () => {
+  test("a group is sent after group_wait, after each change, and at the repeat interval", () => {
     const site = new RoutedCluster(members, file());
     site.fire(a);
     site.at(5).fire(b);
@@ -85,7 +85,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     },
   );
 
-  test("an expired alert that is on hold inhibits no other alert, and is sent when it fires again", () => {
+  test("an expired alert that is kept on hold inhibits no other alert", () => {
     const site = new RoutedCluster(
       members,
       file({ route: "group_by: [alertname]", more: INHIBIT }),
@@ -354,7 +354,7 @@ test("a recovery is sent after an outage in which thousands of other alerts have
   expect(site.at(300).lines()).toEqual(["10 team +a", expect.stringMatching(/^20\d team -a$/)]);
 });
 
-test("a member leaves groups to an owner that runs release 1.1.0, and sends their recoveries once it is gone", () => {
+test("a member sends a group's recovery only after the owner that runs release 1.1.0 is gone", () => {
   const site = new RoutedCluster(1, file());
   const others = { ...UNCONNECTED_CONTEXT.others, hasLegacyOwner: () => site.nowMs < 30_000 };
   site.call(async ({ alerts }) => alerts.connectPeers(others));

@@ -52,7 +52,7 @@ describe.each(repeats([1, 2, 3, 4]))("with seed %i", (seed) => {
     ["two", ["timeout", "refused"]],
     ["three", ["timeout", "refused", "reset"]],
   ])(
-    "after a partition, all %s label sets of an alert are resolved, and none too early",
+    "every label set of an alert is resolved on time after a partition (%s label sets)",
     (_name, results) => {
       const { cluster, firing, heal, recover, statuses } = split(results, seed);
       heal();
@@ -66,14 +66,17 @@ describe.each(repeats([1, 2, 3, 4]))("with seed %i", (seed) => {
     },
   );
 
-  test.each([0, 1])("a recovery that only member %i saw resolves both label sets", (member) => {
-    const { cluster, firing, heal, raise } = split(["timeout", "refused"], seed);
-    raise(member, OK, "success");
-    cluster.at(80);
-    heal();
-    cluster.at(300);
-    expect(firing()).toEqual([]);
-  });
+  test.each([0, 1])(
+    "a recovery that only one member saw resolves both label sets of the alert (member %i)",
+    (member) => {
+      const { cluster, firing, heal, raise } = split(["timeout", "refused"], seed);
+      raise(member, OK, "success");
+      cluster.at(80);
+      heal();
+      cluster.at(300);
+      expect(firing()).toEqual([]);
+    },
+  );
 
   test.each([0, 1])("both label sets are resolved although member %i restarts first", (index) => {
     const { cluster, firing, heal, recover } = split(["timeout", "refused"], seed);

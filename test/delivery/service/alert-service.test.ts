@@ -142,7 +142,7 @@ describe("match", () => {
 });
 
 describe("the previous level", () => {
-  test("is that of the previously raised event, even if its data time is later", async () => {
+  test("an event's previous level comes from the event raised before it, regardless of data times", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.handlers.set(spec({ match: "changed() == TRUE" }));
@@ -160,7 +160,7 @@ describe("the previous level", () => {
     expect(service.topics.get("t")?.level).toBe(OK);
   });
 
-  test("is correct for each event that is queued for a slow receiver, even with equal data times", async () => {
+  test("each event that is queued for a slow receiver has the correct previous level", async () => {
     const fake = new FakeKind();
     const { service } = bench([fake.kind()]);
     service.handlers.set(spec());
@@ -332,7 +332,7 @@ test("a topic handler that cannot send from this member is rejected, unless it i
 });
 
 describe("inline handlers", () => {
-  test("that cannot send from this member are rejected, except in stored tasks", async () => {
+  test("a new task is rejected if one of its inline handlers cannot send from this member", async () => {
     const fake = new FakeKind();
     const lost = { ...fake.kind("lost"), checkHere: () => 'no receiver "pager"' };
     const { service, logged } = bench([fake.kind(), lost]);
@@ -381,7 +381,7 @@ describe("inline handlers", () => {
       return { ...all, fake, tell };
     }
 
-    test("send the events that the task had raised, and close when none is pending", async () => {
+    test("the handlers of a stopped task send its pending events, and then close", async () => {
       const { clock, fake, ownership, tell } = stopped();
       clock.advance(9_000);
       await tell("a");
@@ -396,7 +396,7 @@ describe("inline handlers", () => {
       expect(fake.closed).toBe(1);
     });
 
-    test("close if the pending events do not decrease within the drain time", async () => {
+    test("the handlers of a stopped task close if they make no progress within the drain time", async () => {
       const { clock, fake, tell } = stopped();
       clock.advance(10_000);
       await tell("a");
@@ -404,14 +404,14 @@ describe("inline handlers", () => {
       expect(fake.closed).toBe(1);
     });
 
-    test("keep sending even if the task restarts with other handlers", async () => {
+    test("the old handlers of a task keep sending after the task restarts with other handlers", async () => {
       const { fake, service, tell } = stopped();
       service.nodes.openInline(TOPIC, [call("other")]);
       await tell("a");
       expect(fake.ids()).toEqual(["a"]);
     });
 
-    test("keep sending even if the task is deleted, and its topic is removed afterwards", async () => {
+    test("the handlers of a deleted task send its pending events before the topic is removed", async () => {
       const { clock, fake, ownership, service, tell } = stopped();
       await service.topics.delete(TOPIC);
       await tell("a");
@@ -422,7 +422,7 @@ describe("inline handlers", () => {
       expect(ownership.forgotten).toEqual([TOPIC]);
     });
 
-    test("close at once if the task is deleted and a new task gets its ID", async () => {
+    test("the handlers of a deleted task close at once when a new task gets the same ID", async () => {
       const { fake, ownership, service } = stopped();
       await service.topics.delete(TOPIC);
       service.nodes.openInline(TOPIC, [call("other")]);
@@ -479,7 +479,7 @@ describe("inline handlers", () => {
 });
 
 describe("trace", () => {
-  test("shows what stopped an event and the outcome of a send", async () => {
+  test("the trace shows what stopped an event and the outcome of a send", async () => {
     const fake = new FakeKind();
     fake.answer = async () => ({ kind: "rejected", error: "bad request" });
     const { service } = bench([fake.kind()]);
@@ -503,7 +503,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("names the values that are sent as null", () => {
+  test("the trace names the values that are sent as null", () => {
     const { service } = bench([]);
     service.sink.accept(event({ fields: { ratio: Number.POSITIVE_INFINITY, v: 1 } }));
     const [evaluation] = service.reports.trace("t", "cpu:host=h1");
@@ -512,7 +512,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("keeps the first evaluation of an alert and its most recent repeats", () => {
+  test("the trace keeps the first evaluation of an alert and its most recent repeats", () => {
     const { service } = bench([]);
     for (let i = 0; i <= TRACE_EVALUATIONS_MAX; i++) service.sink.accept(event({ time: at(i) }));
     const times = service.reports.trace("t", "cpu:host=h1").map((evaluation) => evaluation.time.ms);
@@ -520,7 +520,7 @@ describe("trace", () => {
     expect(times.slice(0, 2)).toEqual([0, 2000]);
   });
 
-  test("includes an inhibited evaluation, although nothing was published", () => {
+  test("the trace includes an inhibited evaluation, although nothing was published", () => {
     const { service } = bench([]);
     service.sink.accept(event({ level: WARNING }));
     const { topic, id, level } = event();
@@ -532,7 +532,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("a send by another owner is shown as such, once", async () => {
+  test("the trace shows a send by another owner once", async () => {
     const fake = new FakeKind();
     fake.answer = () => new Promise(() => {});
     const { service } = bench([fake.kind()]);
@@ -547,7 +547,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("names the handlers that other members notified while this member was away", () => {
+  test("the trace names the handlers that other members notified while this member was away", () => {
     const { service, ownership } = bench([new FakeKind().kind()]);
     for (const id of ["now", "before", "never"]) service.handlers.set(spec({ id }));
     const told = (id: string, second: number): void => {
@@ -563,7 +563,7 @@ describe("trace", () => {
     ]);
   });
 
-  test("a member that only waited for another owner learns that it has sent the notification", () => {
+  test("the trace of a waiting owner shows that another owner has sent the notification", () => {
     const { service } = bench([new FakeKind().kind()]);
     service.handlers.set(spec());
     service.sink.accept(event());
@@ -579,7 +579,7 @@ describe("trace", () => {
 describe("disabled kinds", () => {
   const disabled = new Set(["fake"]);
 
-  test("may be defined, with a warning, and are never added by the configuration", () => {
+  test("a handler of a disabled kind can be defined with a warning, but is never added automatically", () => {
     const sections = { fake: { enabled: true, global: true } };
     const { service } = bench([new FakeKind().kind()], { sections, disabled });
     expect(service.handlers.check(spec())).toBeUndefined();
@@ -596,19 +596,22 @@ describe("disabled kinds", () => {
       "a script's handler",
       (service: AlertService) => service.nodes.openInline("t", [call("fake")]),
     ],
-  ])("%s is attached, logged, and sends nothing", async (_, attach) => {
-    const fake = new FakeKind();
-    const { service, ownership, logged } = bench([fake.kind()], { disabled });
-    attach(service);
-    service.publish(event(), "cluster");
-    await quiet();
-    expect(service.reports.handlerReports("t")[0]?.broken).toBe("handler disabled");
-    expect(ownership.outcomes[0]?.result).toEqual({ kind: "failed" });
-    expect(logged.map(({ message }) => message)).toContain(
-      "failed to start a handler on this member",
-    );
-    expect(fake.sent).toEqual([]);
-  });
+  ])(
+    "a handler of a disabled kind is attached and logged, but sends nothing (%s)",
+    async (_, attach) => {
+      const fake = new FakeKind();
+      const { service, ownership, logged } = bench([fake.kind()], { disabled });
+      attach(service);
+      service.publish(event(), "cluster");
+      await quiet();
+      expect(service.reports.handlerReports("t")[0]?.broken).toBe("handler disabled");
+      expect(ownership.outcomes[0]?.result).toEqual({ kind: "failed" });
+      expect(logged.map(({ message }) => message)).toContain(
+        "failed to start a handler on this member",
+      );
+      expect(fake.sent).toEqual([]);
+    },
+  );
 });
 
 test("match expressions can use now()", async () => {

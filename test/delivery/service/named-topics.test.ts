@@ -103,7 +103,7 @@ test.each([
   ["the node's own topic", { value: OWN }, false],
   ["topics like the named one", { value: "c.*", isRegex: true }, false],
 ])(
-  "the inline handler is muted only if the silence matches one of its topics: a silence of %s",
+  "an inline handler is muted only by a silence that matches one of its topics (a silence of %s)",
   async (_title, matcher, isTold) => {
     const { raise, silence, told } = begin();
     silence(matcher);

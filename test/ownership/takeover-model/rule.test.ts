@@ -25,7 +25,7 @@ const BUDGETS: readonly (readonly [string, Budget])[] = [
 ];
 
 test.each(BUDGETS)(
-  "%s: each event arrives once and in order, unless a crash or an unresponsive owner hides a send",
+  "each event arrives once and in order, unless a fault hides a send from the other owners (%s)",
   (_name, budget) => {
     const { states, broken } = new TurnRule(budget).explore(STATES_MAX);
     expect(broken).toBeUndefined();

@@ -171,7 +171,7 @@ test("the final message of an outage that recovers in stages counts all of its h
   expect(titleOf(site.seen(SLACK)[0])).toBe("Resolved: disk on 9 hosts");
 });
 
-test("an escalated page names the person who did not respond, who is then notified of the acknowledgements at once", async () => {
+test("an escalated page names the person who did not respond, and that person learns of acknowledgements at once", async () => {
   using site = new ChatSite(1, 1, routes(ROTA, "5m"));
   site.raise("disk", CRITICAL, ...hosts(8));
   await site.pass(70_000);
@@ -310,7 +310,7 @@ test.each([
   ["a page", 5, 1, ROTA.replace("1m", "1h"), "1"],
   ["a page", 70, 3, ROTA.replace("1m", "1h"), "1"],
 ])(
-  "a button in %s does not acknowledge an alert that joined %d s later (%d members)",
+  "a button does not acknowledge an alert that joined after the message (%s, %d s later, %d members)",
   async (_, seconds, members, receivers, chat) => {
     using site = new ChatSite(1, members, routes(receivers, "2m"));
     await startNextMinute(site);
@@ -374,7 +374,7 @@ test.each([
   expect(acknowledgedHosts(site)).toEqual(hosts(3));
 });
 
-test("after a message is edited to show new alerts instead of resolved ones, its button acknowledges the new ones", async () => {
+test("the button of an edited message acknowledges the alerts that the message now shows", async () => {
   using site = new ChatSite(1, 1, routes(CHANNELS, "5m"));
   site.raise("disk", CRITICAL, "db0");
   await site.pass(70_000);

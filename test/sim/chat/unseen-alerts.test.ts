@@ -83,26 +83,29 @@ test.each([
   ["an acknowledgement after a restart", { do: "take" }, true],
   ["a snooze", { do: "snooze 1h" }, false],
   ["a reassignment", { hand: "BEN" }, false],
-])("%s by link skips a silenced alert, which pages later", async (_, form, restarts) => {
-  using site = new ChatSite(1, 1, ROUTES);
-  silence(site, "db2", 120_000);
-  site.raise("disk", CRITICAL, ...hosts(3));
-  await site.pass(10_000);
-  if (restarts) await site.restart(0);
-  const link = site.seen(ANNA)[0].buttons.Acknowledge;
-  const page = site.visit(link);
-  expect(page).toContain("Acknowledge all 2");
-  expect(page).toContain("1 silenced alert was never sent");
-  const [, shown] = /name="shown" value="(\d+)"/.exec(page);
-  const [, hand] = /name="hand" value="([^"]+)"/.exec(page);
-  site.visit(link, { ...form, ...(form.hand && { hand }), shown });
-  expect(acknowledged(site, hosts(3))).toEqual(["db0", "db1"]);
-  const pages = () => site.seen(ANNA).filter(({ text }) => text.includes("db2"));
-  await site.pass(60_000);
-  expect(pages()).toBeEmpty();
-  await site.pass(120_000);
-  expect(pages()).not.toBeEmpty();
-});
+])(
+  "an action by link skips a silenced alert, which pages later (%s)",
+  async (_, form, restarts) => {
+    using site = new ChatSite(1, 1, ROUTES);
+    silence(site, "db2", 120_000);
+    site.raise("disk", CRITICAL, ...hosts(3));
+    await site.pass(10_000);
+    if (restarts) await site.restart(0);
+    const link = site.seen(ANNA)[0].buttons.Acknowledge;
+    const page = site.visit(link);
+    expect(page).toContain("Acknowledge all 2");
+    expect(page).toContain("1 silenced alert was never sent");
+    const [, shown] = /name="shown" value="(\d+)"/.exec(page);
+    const [, hand] = /name="hand" value="([^"]+)"/.exec(page);
+    site.visit(link, { ...form, ...(form.hand && { hand }), shown });
+    expect(acknowledged(site, hosts(3))).toEqual(["db0", "db1"]);
+    const pages = () => site.seen(ANNA).filter(({ text }) => text.includes("db2"));
+    await site.pass(60_000);
+    expect(pages()).toBeEmpty();
+    await site.pass(120_000);
+    expect(pages()).not.toBeEmpty();
+  },
+);
 
 test.each([false, true])(
   "a link acknowledges a silenced alert that was sent before its silence (restart: %p)",

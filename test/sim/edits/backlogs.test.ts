@@ -169,28 +169,33 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     ["one that ended early", [[0, 70]], "a", ONCE],
     ["one that began in the middle", [[70, 90]], "a", ONCE],
     ["one for another host", [[0, 90]], "b", ONCE],
-  ])("silences apply as they did during the incident: %s", (_name, periods, host, expected) => {
-    const { site, sim, nowMs, write, delayed } = open(members);
-    const startMs = nowMs();
-    for (const period of periods) {
-      site.call(({ silences }) => {
-        const [starts, ends] = period.map((s) => ({ ms: startMs + s * 1_000, ns: 0 }));
-        const matchers = Object.entries({ id: "disk", "tag:host": host }).map(([name, value]) => ({
-          name,
-          value,
-          isEqual: true,
-          isRegex: false,
-        }));
-        const startsNow = period[0] === 0;
-        return silences.create({ matchers, starts, ends, startsNow, author: "a", comment: "" });
-      });
-    }
-    sim.run(120_000);
-    write(`${MINUTE}0000`, startMs + 120_000);
-    const { anna: _, ...others } = delayed();
-    const { anna: __, ...wanted } = expected;
-    expect(others).toEqual(wanted);
-  });
+  ])(
+    "silences apply to a backlog as they did during the incident (%s)",
+    (_name, periods, host, expected) => {
+      const { site, sim, nowMs, write, delayed } = open(members);
+      const startMs = nowMs();
+      for (const period of periods) {
+        site.call(({ silences }) => {
+          const [starts, ends] = period.map((s) => ({ ms: startMs + s * 1_000, ns: 0 }));
+          const matchers = Object.entries({ id: "disk", "tag:host": host }).map(
+            ([name, value]) => ({
+              name,
+              value,
+              isEqual: true,
+              isRegex: false,
+            }),
+          );
+          const startsNow = period[0] === 0;
+          return silences.create({ matchers, starts, ends, startsNow, author: "a", comment: "" });
+        });
+      }
+      sim.run(120_000);
+      write(`${MINUTE}0000`, startMs + 120_000);
+      const { anna: _, ...others } = delayed();
+      const { anna: __, ...wanted } = expected;
+      expect(others).toEqual(wanted);
+    },
+  );
 
   test("the time intervals of routes apply as they did during the incident", () => {
     const { site, sim, nowMs, write, delayed } = open(members);
@@ -220,7 +225,7 @@ inhibit_rules: [{source_matchers: [alertname = root], target_matchers: [alertnam
     ["for its first half", "02222110", { route: "+-" }],
     ["only during a later incident", `01111110${MINUTE}`, { route: "+-" }],
   ])(
-    "inhibition within a backlog mutes an incident only if it covers all of it: inhibited %s",
+    "an incident in a backlog is muted only if it was inhibited throughout (inhibited %s)",
     (_name, codes, routed) => {
       const script = `${SCRIPT.replace('"code" == 1', '"code" > 0').replace(/\.crit.*?\)/, "")}.stateChangesOnly()`;
       const { site, backlog, delayed } = open(
@@ -276,7 +281,7 @@ describe.each([0, 1])(
   },
 );
 
-test("a member that has already flushed the group still sends an unsent incident that it fetches from a peer", () => {
+test("a member sends an unsent incident from a peer even after it has flushed the group", () => {
   const [other, own] = [open(1), open(1)];
   other.backlog(MINUTE);
   other.sim.run(1_000);
@@ -320,15 +325,18 @@ test("members that get a backlog one after another send it once", () => {
   expect(delayed()).toEqual(ONCE);
 });
 
-test.each(repeats([0, 1, 2]))("member %i does not repeat what the others have sent", (index) => {
-  const { sim, nowMs, write, live, delayed } = open(3);
-  const member = sim.members[index];
-  sim.call((server) => server.stop(), member);
-  member.crash(false);
-  const endMs = nowMs() + 70_000;
-  live(MINUTE);
-  member.start();
-  sim.runUntil(() => sim.ready().length === 3);
-  write(MINUTE, endMs, [member]);
-  expect(delayed()).toEqual({ ...ONCE, dora: "+-" });
-});
+test.each(repeats([0, 1, 2]))(
+  "a restarted member does not repeat a backlog that its peers have sent (member %i)",
+  (index) => {
+    const { sim, nowMs, write, live, delayed } = open(3);
+    const member = sim.members[index];
+    sim.call((server) => server.stop(), member);
+    member.crash(false);
+    const endMs = nowMs() + 70_000;
+    live(MINUTE);
+    member.start();
+    sim.runUntil(() => sim.ready().length === 3);
+    write(MINUTE, endMs, [member]);
+    expect(delayed()).toEqual({ ...ONCE, dora: "+-" });
+  },
+);

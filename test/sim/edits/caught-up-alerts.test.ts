@@ -95,7 +95,7 @@ function open(
 
 describe.each(repeats([3, 1]))("on %i members", (members) => {
   test.each(["whileStopped", "duringOutage"])(
-    "an alert that fired and resolved five times %s is sent to people once",
+    "an alert that fired and resolved five times is sent to people once (%s)",
     (when) => {
       const { site, program, flap, levels, ...more } = open(members);
       for (const _ of [1, 2]) {
@@ -230,7 +230,7 @@ describe.each(repeats([1, 3]))("a caught-up incident on %i members", (members) =
   const delayed = { ...undelayed, escalated: "+-" };
 
   test.each([false, true])(
-    "pages one person of each rota that has `after` (group: %p)",
+    "an incident found during catch-up pages one person of each delayed rota (group: %p)",
     (group) => {
       const rotas = `{rota: routed, after: 10s, group: ${group}}, {rota: second, after: 20s}`;
       const { ben, dora, ...others } = historiesOf(40, rotas);
@@ -238,7 +238,7 @@ describe.each(repeats([1, 3]))("a caught-up incident on %i members", (members) =
     },
   );
 
-  test("pages the rota of a second route, although the first has no delay", () => {
+  test("an incident found during catch-up pages the delayed rota of a second route", () => {
     const routes = `route:
   {receiver: team, group_wait: 1s, group_interval: 5s, routes: [{receiver: team, continue: true}, {receiver: other}]}
 receivers:
@@ -248,7 +248,7 @@ receivers:
     expect(histories).toEqual({ ...delayed, anna: "+-", cleo: "+-" });
   });
 
-  test("pages nobody if it is shorter than `after`", () => {
+  test("an incident found during catch-up pages nobody if it is shorter than `after`", () => {
     expect(historiesOf(4, "{rota: routed, after: 10s}")).toEqual(delayed);
   });
 
@@ -256,7 +256,7 @@ receivers:
     [30, { ...delayed, ben: "+-" }],
     [14, delayed],
   ])(
-    "of %i s pages only if it also outlasts the delay of the first contact method",
+    "an incident found during catch-up pages only if it outlasts the first contact method's delay (%i s)",
     (seconds, expected) => {
       const histories = historiesOf(seconds, "{rota: routed, after: 10s}", (site) => {
         site.rota("routed", "ben");
@@ -266,7 +266,7 @@ receivers:
     },
   );
 
-  test("is sent to each handler whose delay it has outlasted", () => {
+  test("an incident found during catch-up reaches each handler whose delay it has outlasted", () => {
     const histories = historiesOf(30, "", (site) => {
       site.handler("plain", { after: "10s" });
       site.handler("grouped", { after: "60s" });
@@ -285,7 +285,7 @@ describe.each(repeats([1, 3]))("an incident across a restart on %i members", (me
     ["began before the restart", 10, 30, 0, 10, true],
     ["was paged before the restart", 36, 30, 0, 10, true],
   ])(
-    "that %s is timed over its whole duration, and is sent at most once",
+    "an incident that spans a restart is timed over its whole duration (it %s)",
     (_, before, during, after, takesMs, isPaged) => {
       const { site, database, fail, whileStopped, levels } = open(members);
       site.person("dora", hook("dora"));
@@ -313,20 +313,23 @@ describe.each(repeats([1, 3]))("an incident across a restart on %i members", (me
     },
   );
 
-  test.each([10, 900])("pages nobody else once acknowledged (query: %i ms)", (takesMs) => {
-    const { site, database, fail, whileStopped } = open(members);
-    site.routes(ROUTES.replace("{rota: routed}", "{rota: routed, after: 50s}"));
-    whileStopped(() => {
-      fail(44);
-      database.takesMs = takesMs;
-    });
-    for (let i = 0; i < 10 && !site.received.has("anna"); i++) fail(1);
-    const draft = { who: "anna", isVerified: true, comment: "" };
-    site.call(({ cluster }) => cluster.acks.take({ topic: "web", id: "jobs" }, draft));
-    fail(10);
-    site.sim.run(150_000);
-    expect([site.histories().anna, site.histories().ben]).toEqual(["+-", undefined]);
-  });
+  test.each([10, 900])(
+    "an incident that spans a restart pages nobody else once acknowledged (query: %i ms)",
+    (takesMs) => {
+      const { site, database, fail, whileStopped } = open(members);
+      site.routes(ROUTES.replace("{rota: routed}", "{rota: routed, after: 50s}"));
+      whileStopped(() => {
+        fail(44);
+        database.takesMs = takesMs;
+      });
+      for (let i = 0; i < 10 && !site.received.has("anna"); i++) fail(1);
+      const draft = { who: "anna", isVerified: true, comment: "" };
+      site.call(({ cluster }) => cluster.acks.take({ topic: "web", id: "jobs" }, draft));
+      fail(10);
+      site.sim.run(150_000);
+      expect([site.histories().anna, site.histories().ben]).toEqual(["+-", undefined]);
+    },
+  );
 });
 
 describe.each(repeats([3, 1]))("the alert of a late query result on %i members", (members) => {
@@ -342,16 +345,19 @@ describe.each(repeats([3, 1]))("the alert of a late query result on %i members",
     return opened;
   }
 
-  test.each([8_000, 22_000, 28_000])("is sent once after a database lock of %i ms", (lockMs) => {
-    const { site, database } = openWithRow();
-    database.takesMs = lockMs - 6_000;
-    site.sim.run(7_000);
-    database.takesMs = 10;
-    site.sim.run(120_000);
-    expect(site.histories()).toMatchObject({ route: "+-", plain: "+-", ben: "+-" });
-  });
+  test.each([8_000, 22_000, 28_000])(
+    "the alert of a late query result is sent once after a database lock of %i ms",
+    (lockMs) => {
+      const { site, database } = openWithRow();
+      database.takesMs = lockMs - 6_000;
+      site.sim.run(7_000);
+      database.takesMs = 10;
+      site.sim.run(120_000);
+      expect(site.histories()).toMatchObject({ route: "+-", plain: "+-", ben: "+-" });
+    },
+  );
 
-  test("is sent once after a restart", () => {
+  test("the alert of a late query result is sent once after a restart", () => {
     const { site, whileStopped } = openWithRow();
     whileStopped(() => site.sim.run(19_000));
     site.sim.run(120_000);
@@ -367,7 +373,7 @@ test("an alert on timely data that resolves within group_wait is not sent by rou
   expect([site.histories().route, site.histories().plain]).toEqual([undefined, "+-"]);
 });
 
-test("a handler for programs gets the summary instead of each event if it groups its events", () => {
+test("a machine-facing handler with grouping gets the summary instead of each event", () => {
   const programSpec = { group: { by: ["host"], wait: "1s", interval: "5s" } };
   const { site, program, flap, whileStopped } = open(1, { programSpec });
   whileStopped(flap);

@@ -131,7 +131,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
   });
 
   test.each(["before", "after"])(
-    "a timed acknowledgement that is made %s the recovery expires, and the escalation resumes",
+    "the escalation resumes when a timed acknowledgement expires (acknowledged %s the recovery)",
     (when) => {
       const site = open(members);
       site.codes["a"] = 1;
@@ -163,7 +163,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
   });
 
   test.each([2, 6])(
-    "a second event after %i minutes is sent, and does not delay the escalation",
+    "a second event is sent without delaying the escalation (%i minutes later)",
     (minutes) => {
       const site = open(members);
       spike(site);
@@ -262,27 +262,33 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
   });
 });
 
-test.each(repeats([0, 1, 2]))("the others escalate if member %i is lost", (lost) => {
-  const site = open(3);
-  spike(site);
-  site.sim.members[lost].crash(false);
-  wait(site, 11);
-  expect(site.histories()).toEqual(ALL);
-});
+test.each(repeats([0, 1, 2]))(
+  "the remaining members continue an escalation when one member is lost (member %i)",
+  (lost) => {
+    const site = open(3);
+    spike(site);
+    site.sim.members[lost].crash(false);
+    wait(site, 11);
+    expect(site.histories()).toEqual(ALL);
+  },
+);
 
-test.each(repeats([0, 1, 2]))("member %i escalates an event that it has missed", (away) => {
-  const site = open(3);
-  const member = site.sim.members[away];
-  member.crash(false);
-  wait(site, 1);
-  spike(site);
-  wait(site, 1);
-  member.start();
-  wait(site, 2);
-  for (const other of site.sim.members) if (other !== member) other.crash(false);
-  wait(site, 10);
-  expect(site.histories()).toEqual(ALL);
-});
+test.each(repeats([0, 1, 2]))(
+  "a member escalates an event that it missed while it was down (member %i)",
+  (away) => {
+    const site = open(3);
+    const member = site.sim.members[away];
+    member.crash(false);
+    wait(site, 1);
+    spike(site);
+    wait(site, 1);
+    member.start();
+    wait(site, 2);
+    for (const other of site.sim.members) if (other !== member) other.crash(false);
+    wait(site, 10);
+    expect(site.histories()).toEqual(ALL);
+  },
+);
 
 describe("an event that is acknowledged while it fires", () => {
   function acknowledged(): Site {
@@ -296,7 +302,7 @@ describe("an event that is acknowledged while it fires", () => {
     return site;
   }
 
-  test("resolves without escalating", () => {
+  test("an event that is acknowledged while it fires resolves without escalating", () => {
     const site = acknowledged();
     wait(site, 6);
     expect(shown(site)).toEqual([OK]);
@@ -304,7 +310,7 @@ describe("an event that is acknowledged while it fires", () => {
     expect(site.histories()).not.toHaveProperty("cleo");
   });
 
-  test("escalates if it is unacknowledged after its recovery", () => {
+  test("an acknowledged event escalates if it is unacknowledged after its recovery", () => {
     const site = acknowledged();
     site.call(({ cluster }) => cluster.acks.unacknowledge(ALERT));
     wait(site, 11);
@@ -320,7 +326,7 @@ describe("a silence that covers the recovery", () => {
       return silences.create({ matchers, starts, ends, startsNow: true, author: "a", comment: "" });
     });
 
-  test("does not stop the escalation of an event that fired before it", () => {
+  test("a silence does not stop the escalation of an event that fired before the silence began", () => {
     const site = open(1);
     site.codes["a"] = 1;
     site.feed(4, 4);
@@ -330,7 +336,7 @@ describe("a silence that covers the recovery", () => {
     expect(site.histories()).toEqual(ALL);
   });
 
-  test("mutes an event that it covered from the start", () => {
+  test("a silence mutes an event that fires and recovers within the silence", () => {
     const site = open(1);
     silence(site);
     site.feed(4, 4);
@@ -429,15 +435,15 @@ inhibit_rules: [{source_matchers: [host=b], target_matchers: [host=${target}]}]`
     return site;
   }
 
-  test("pages nobody afterwards", () => {
+  test("an event that recovers while inhibited pages nobody afterwards", () => {
     expect(afterOutage("task.other", "a").histories()).toEqual({});
   });
 
-  test("pages if the inhibit rule targets other alerts", () => {
+  test("an event still pages if the inhibit rule targets other alerts", () => {
     expect(afterOutage("task.other", "c").histories()).toEqual({ ben: "+" });
   });
 
-  test("still escalates at the handlers of its topic", () => {
+  test("an event that is inhibited in the routes still escalates at its topic's handlers", () => {
     expect(afterOutage("web", "a").histories()).toMatchObject({ escalated: "+", cleo: "+" });
   });
 });

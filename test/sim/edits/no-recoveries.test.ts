@@ -38,7 +38,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
   );
 
   test.each(["accept", "fail"])(
-    "a spike is sent whether receivers accept or fail at first: %s",
+    "a spike is sent even if the receivers fail at first (receivers: %s)",
     (how) => {
       const site = new Site(members);
       site.createTask({ script: `${BARE}.topic('web').hook('inline')` });
@@ -64,25 +64,28 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     (how) => {
       const receivers = ["route", "plain", "grouped"];
 
-      test.each(["waits for its group", "has failed"])("is sent once if it %s", (why) => {
-        const site = new Site(members);
-        site.createTask({ script: `${BARE}.topic('web')` });
-        for (let spike = 0; spike < 2; spike++) {
-          if (why === "has failed") for (const to of receivers) site.mute.add(to);
-          play(site, 1, 0.01);
-          play(site, 0, why === "has failed" ? 4 : 0.2);
-          site.restart(site.sim.members, how);
-          site.mute.clear();
-          if (why === "has failed") site.received.clear();
-          play(site, 0, 30);
-          site.restart(site.sim.members, how);
-          play(site, 0, 30);
-          expect(site.histories()).toMatchObject(
-            Object.fromEntries(receivers.map((to) => [to, "+"])),
-          );
-          site.received.clear();
-        }
-      });
+      test.each(["waits for its group", "has failed"])(
+        "a spike is sent once across a restart (its notification %s)",
+        (why) => {
+          const site = new Site(members);
+          site.createTask({ script: `${BARE}.topic('web')` });
+          for (let spike = 0; spike < 2; spike++) {
+            if (why === "has failed") for (const to of receivers) site.mute.add(to);
+            play(site, 1, 0.01);
+            play(site, 0, why === "has failed" ? 4 : 0.2);
+            site.restart(site.sim.members, how);
+            site.mute.clear();
+            if (why === "has failed") site.received.clear();
+            play(site, 0, 30);
+            site.restart(site.sim.members, how);
+            play(site, 0, 30);
+            expect(site.histories()).toMatchObject(
+              Object.fromEntries(receivers.map((to) => [to, "+"])),
+            );
+            site.received.clear();
+          }
+        },
+      );
     },
   );
 

@@ -7,7 +7,7 @@ import { play, RESTARTS } from "./play.ts";
 
 describe.each(Object.keys(EDITS))("%s", (name) => {
   test.each(repeats(RESTARTS.toReversed()))(
-    "causes no lost or spurious notification with %s",
+    "an edit on one member causes no lost or spurious notification (%s)",
     (restart) => play(EDITS[name], 1, restart),
   );
 });

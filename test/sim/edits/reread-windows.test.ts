@@ -12,7 +12,7 @@ const script = `stream|from().measurement('m').groupBy('host')
 test.each([
   ["on time if the partition has a full window", 10, 22],
   ["once the window is full if the partition has less", 19, 26],
-])("the recovery is sent %s", (_, firstS, resolvedS) => {
+])("a partition that is read again after a crash sends the recovery %s", (_, firstS, resolvedS) => {
   const site = new Site(1, { server: { partitioned: [DBRP] } });
   const [member] = site.sim.members;
   site.createTask({ script });

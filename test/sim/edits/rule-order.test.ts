@@ -66,7 +66,7 @@ describe.each([
     ["inserting two rules", [A], [B, C, A]],
   ])("%s", (_, before, after) => {
     test.each(repeats(members === 1 ? RESTARTS : [RESTARTS[0], RESTARTS[2]]))(
-      "sends no notification with %s",
+      "a change in the order of rules sends no notification (%s)",
       (restart) => {
         const site = new Site(members, { redundancy });
         define(site, before);
@@ -101,7 +101,7 @@ test.each([
   ["removing the first rule", [B, WARNING], ["-g.High"]],
   ["moving a rule and changing its query", [rule("v_c", "warning"), A, B], ["~g.High-3"]],
   ["moving a rule and changing its labels", [B, WARNING, rule("v_a", "info")], ["~g.High"]],
-])("apply changes no other task after %s, and nothing when it is repeated", (_, rules, changes) => {
+])("apply changes only the affected tasks, and is idempotent (%s)", (_, rules, changes) => {
   const site = new Site(1);
   expect(apply(site, [A, B, WARNING])).toEqual(["+g.High", "+g.High-2", "+g.High-3"]);
   expect(apply(site, rules)).toEqual(changes);

@@ -5,7 +5,8 @@ import { EDITS } from "./edits.ts";
 import { play, RESTARTS } from "./play.ts";
 
 describe.each(Object.keys(EDITS))("%s", (name) => {
-  test.each(RESTARTS)("causes no lost or spurious notification with %s", (restart) =>
-    play(EDITS[name], 3, restart),
+  test.each(RESTARTS)(
+    "an edit on three members causes no lost or spurious notification (%s)",
+    (restart) => play(EDITS[name], 3, restart),
   );
 });

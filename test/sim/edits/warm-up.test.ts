@@ -198,7 +198,7 @@ describe.each([
     reading(DURATION, `${MINUTES}${SHORT_WINDOW}|mean('minutes').as('m')`, '"m" >= 1'),
   ],
 ])("an alert that reads a restarted duration or count through %s", (_, script) => {
-  test("keeps firing across a restart", () => {
+  test("an alert on a rebuilt duration or count keeps firing across a restart", () => {
     const site = editedSite(script);
     site.restart();
     site.feed(80);
@@ -208,7 +208,7 @@ describe.each([
     expect(site.histories().plain).toBe("+-");
   });
 
-  test("resolves when the condition ends", () => {
+  test("an alert on a rebuilt duration or count resolves when the condition ends", () => {
     const site = editedSite(script);
     expect(site.histories().plain).toBe("+");
     site.recover();
@@ -230,7 +230,7 @@ test.each([
   ],
   ["a count", `|stateCount(lambda: ${IN_RANGE})`, '"state_count" >= 1'],
 ])(
-  "an alert that tests a restarted duration for a narrow range, through %s, keeps firing until the duration passes that range",
+  "an alert on a range of durations keeps firing until the rebuilt duration passes that range (through %s)",
   (_, nodes, condition) => {
     const script = reading(DURATION, nodes, condition);
     const site = new Site(1);
@@ -244,7 +244,7 @@ test.each([
   },
 );
 
-test("an alert resolves once its restarted duration alone exceeds the upper bound", () => {
+test("an alert resolves once its rebuilt duration exceeds the rule's upper bound", () => {
   const script = reading(DURATION, "", '"state_duration" >= 10 AND "state_duration" < 200');
   const site = editedSite(
     script,
@@ -258,7 +258,7 @@ const LAST = WINDOW.replace("60s", "1h").replace("sum(", "last(").replace(">= 25
 test.each([
   ["a crash", (site) => site.restart(undefined, "kill")],
   ["an edit", (site) => site.task({ script: withUnion(LAST) })],
-])("a rule on the last point of a long window pages for a second incident after %s", (_, act) => {
+])("a rule on the last point of a long window pages for a second incident (after %s)", (_, act) => {
   const site = new Site(1);
   site.createTask({ script: LAST });
   site.feed(100);
@@ -280,7 +280,7 @@ test("an alert keeps firing while a window that feeds both last() and sum() is r
   expect(site.histories().plain).toBe("+");
 });
 
-test("an alert that tests a restarted duration for one value keeps firing until the duration passes that value", () => {
+test("an alert on one exact duration keeps firing until the rebuilt duration passes that value", () => {
   const script = reading(DURATION, "", 'int("state_duration") / 60 == 1');
   const site = editedSite(script);
   site.feed(100);
@@ -338,7 +338,7 @@ describe.each([
   }
   const histories = (site) => [...site.received.get("plain").values()].map((one) => one.join(""));
 
-  test("keeps firing when one of three hosts recovers", () => {
+  test("an alert that counts failing hosts keeps firing when one of three hosts recovers", () => {
     const site = siteWith({ a: 1, b: 1, c: 1 });
     site.codes.c = 0;
     site.restart();
@@ -349,7 +349,7 @@ describe.each([
     expect(histories(site)).toEqual(["+-"]);
   });
 
-  test("keeps firing when the durations are grouped by one more tag", () => {
+  test("an alert that counts failing hosts keeps firing when an edit groups by one more tag", () => {
     const site = new Site(1);
     site.codes = { a: 1, b: 1, ok: 0 };
     site.createTask({ script });
@@ -359,7 +359,7 @@ describe.each([
     expect(histories(site)).toEqual(["+"]);
   });
 
-  test("resolves when one of two hosts recovers, although the other duration never ends", () => {
+  test("an alert that counts failing hosts resolves when one of two hosts recovers", () => {
     const site = siteWith({ a: 1, b: 1 });
     site.codes.b = 0;
     site.feed(90);

@@ -73,7 +73,7 @@ test.each([
   [1, 8_000],
   [3, 8_000],
 ])(
-  "with keep: all, %i members and %i ms of errors, a new receiver gets an alert once",
+  "a new receiver gets an alert once with keep: all (%i members, %i ms of errors)",
   (members, forMs) => {
     const errors = { kind: "receiver", handler: "h", fault: "down", atMs: 3_000, forMs } as const;
     const history = historyOf({
@@ -98,7 +98,7 @@ test.each([
   [SCRIPT, 1],
   [SCRIPT, 3],
 ])(
-  "%s moves a silenced alert to its new receiver although all %i members restart during the silence",
+  "a silenced alert moves to a handler's new receiver, even across a full restart (handler: %s, %i members)",
   (id, members) => {
     const history = historyOf({
       ...(id === "h" && { handler: {} }),
@@ -202,7 +202,7 @@ test("a member that gets its points late does not repeat them after the alert no
   expect(history).toMatchObject([{ level: CRITICAL }, { level: OK }]);
 });
 
-test("an alert in a member's backlog is inhibited if its cause fired at that time, even after a kill of all members", () => {
+test("an alert in a backlog stays inhibited by its cause, even after all members are killed", () => {
   const history = historyOf({
     handler: {},
     members: 3,
@@ -244,7 +244,7 @@ test("with keep: all and changed(), three members send an alert to a new receive
   expect(levelsAt(history, "h/1")).toEqual([CRITICAL]);
 });
 
-test("an edit that renumbers the alert node and is undone before the next point resolves nothing", () => {
+test("an edit that is undone before the next point resolves nothing, even if it renumbered the alert node", () => {
   const history = historyOf({
     handler: {},
     levels: [CRITICAL],

@@ -16,7 +16,7 @@ const ALERTS = 10;
 const atOnce = (_rank: number, random: number): number => random;
 
 describe("a large cluster with a redundancy of 3", () => {
-  test("involves only three task runners and three owners in an alert", () => {
+  test("an alert in a large cluster involves only three task runners and three owners", () => {
     const cluster = new MeteredCluster(SIZE, 3);
     const { members, frames, commits } = cluster.costsOf(() => {
       for (let i = 0; i < ALERTS; i++) cluster.write(atOnce);
@@ -28,7 +28,7 @@ describe("a large cluster with a redundancy of 3", () => {
     expect(commits / ALERTS).toBeLessThan(20);
   });
 
-  test("sends few pings, and still disconnects from a silent host soon after gossip suspects it", () => {
+  test("a large cluster disconnects from a silent host quickly, with few pings", () => {
     const cluster = new MeteredCluster(SIZE, 3);
     const { sim, ranking } = cluster;
     const { pings } = cluster.costsOf(() => sim.run(CLOCK_AFTER_MS));

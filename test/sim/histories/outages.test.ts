@@ -18,7 +18,7 @@ function killAll(atMs: number, forMs: readonly number[]): Disturbance[] {
 
 // Any of the members can be the first owner.
 describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
-  test("restarts, the changes of a task that repeats its level are neither delayed nor lost", () => {
+  test("level changes are neither delayed nor lost when a member restarts", () => {
     const history = historyOf({
       members: 3,
       handler: { task: "each", match: "changed() == TRUE" },
@@ -33,7 +33,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     ]);
   });
 
-  test("is down during a level that match rejects, the return to the earlier level still counts as a change", () => {
+  test("a return to an earlier level counts as a change, even on a member that missed the level in between", () => {
     const ticks = ticksOf({
       handler: { match: "changed() == TRUE AND level() != WARNING" },
       levels: [CRITICAL, CRITICAL, WARNING, WARNING, CRITICAL, OK],
@@ -43,7 +43,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     expect(ticks).toEqual([0, 4, 5]);
   });
 
-  test("gets a backlog after a restart, an old point does not count as a change", () => {
+  test("an old point in a restarted member's backlog does not count as a change", () => {
     const ticks = ticksOf({
       handler: { match: "changed() == TRUE AND level() != WARNING" },
       levels: [CRITICAL, CRITICAL, CRITICAL, WARNING],
@@ -52,7 +52,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     expect(ticks).toEqual([0]);
   });
 
-  test("returns after a silence, the flapping events that it had stored are not sent", () => {
+  test("a member that returns after a silence does not send its stored flapping events", () => {
     const ticks = ticksOf({
       handler: {},
       levels: [CRITICAL, CRITICAL, OK, CRITICAL],
@@ -64,7 +64,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     expect(ticks).toEqual([0]);
   });
 
-  test("is paused when an escalation becomes due, a new receiver still gets the alert", () => {
+  test("a new receiver gets an alert whose escalation became due while a member was paused", () => {
     const history = historyOf({
       members: 3,
       handler: { afterMs: 2_000 },
@@ -81,7 +81,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     ]);
   });
 
-  test("restarts during a slow request, that request is not repeated", () => {
+  test("a slow request is not repeated when a member restarts", () => {
     const ticks = ticksOf({
       handler: {},
       levels: [CRITICAL, OK],
@@ -93,7 +93,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     expect(ticks).toEqual([0, 1]);
   });
 
-  test("returns during a request that then fails, only one member retries a script's handler", () => {
+  test("only one member retries a failed request, even if a peer has just returned", () => {
     const ticks = ticksOf({
       levels: [OK, OK, WARNING, WARNING, WARNING, OK],
       disturbances: [
@@ -104,7 +104,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     expect(ticks).toEqual([2, 5]);
   });
 
-  test("restarts after a recovery, a later recovery from a level that match rejects is sent", () => {
+  test("a restarted member sends the recovery from a level that `match` rejects", () => {
     const ticks = ticksOf({
       handler: { task: "each", match: "changed() == TRUE AND level() != WARNING" },
       levels: [OK, CRITICAL, OK, OK, OK, OK, WARNING, WARNING, OK],
@@ -113,7 +113,7 @@ describe.each(repeats([0, 1, 2]))("if member %i", (member) => {
     expect(ticks).toEqual([1, 2, 8]);
   });
 
-  test("returns first after all members have crashed, the queued events are sent in order", () => {
+  test("queued events are sent in order after all members crash, whichever returns first", () => {
     const ticks = ticksOf({
       handler: { keep: "all" },
       levels: [CRITICAL, OK, WARNING, OK, OK, OK, CRITICAL],
@@ -141,7 +141,7 @@ test("an event in flight survives a crash of all members", () => {
 });
 
 test.each(repeats([1, 3]))(
-  "on %i members, the queue of a script's handler stays in order when its node is renumbered",
+  "the queue of a script's handler stays in order when its node is renumbered (%i members)",
   (members) => {
     const ticks = ticksOf({
       members,
@@ -170,7 +170,7 @@ test("a silenced alert whose state was lost in a crash of all members is still r
 });
 
 test.each(repeats([1, 3]))(
-  "on %i members, keep: all keeps its queue while the handler is deleted and defined again",
+  "a handler with keep: all keeps its queue when it is recreated (%i members)",
   (members) => {
     const ticks = ticksOf({
       members,

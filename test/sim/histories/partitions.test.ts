@@ -58,7 +58,7 @@ describe.each([
   ["the first owner", 4, 0],
   ["a member that is no owner", 4, 3],
 ])("%s that is assigned an input partition again", (_who, size, rank) => {
-  test("does not repeat an alert that it raised after the last commit", () => {
+  test("a member that gets an input partition back does not repeat an alert", () => {
     const { read, lose, levels } = readerOf(size, rank);
     read(1, { 1: 50, 2: 50, 3: 5 });
     lose(1);
@@ -67,7 +67,7 @@ describe.each([
     expect(levels()).toEqual([CRITICAL, OK]);
   });
 
-  test("does not resolve an alert when it reads the earlier points again", () => {
+  test("a member that rereads an input partition does not resolve an alert with old points", () => {
     const { read, lose, levels } = readerOf(size, rank);
     read(1, { 1: 50, 2: 5 });
     lose(1);

@@ -97,7 +97,7 @@ test.each([
   { seed: 3, latencyMs: 20, keep: undefined },
   { seed: 4, latencyMs: 20, keep: "all" },
 ])(
-  "while a member is removed and re-added, the receiver gets every level once, in order and without a pause: %j",
+  "the receiver gets every level once and in order while a member is removed and re-added (%j)",
   (given) => {
     const site = open(given);
     const stop = site.flap();
@@ -115,7 +115,7 @@ test.each([
 );
 
 test.each(["h", "inline"])(
-  "%s gets the current level of alerts that changed only on the removed member",
+  "a handler gets the current level of alerts that changed only on a removed member (%s)",
   (receiver) => {
     const site = open();
     site.write("resolved", CRITICAL);

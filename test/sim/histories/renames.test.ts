@@ -74,7 +74,7 @@ describe.each(repeats([0, 1, 2]))("a renamed task whose points reach only member
 describe.each(repeats([1, 3]))("a renamed handler on %i members", (members) => {
   describe.each([{}, { keep: "all" }, { repeat: "1h" }])("with %j", (settings) => {
     test.each(["b", "bc", "ba", "bcd"])(
-      "sends each level once when it is renamed through the IDs %s",
+      "a renamed handler sends each level once (new IDs: %s)",
       (ids) => {
         const { levels, renameHandler, write } = setUp(members, settings);
         write(CRITICAL);
@@ -85,11 +85,14 @@ describe.each(repeats([1, 3]))("a renamed handler on %i members", (members) => {
     );
   });
 
-  test.each([{}, { keep: "all" }])("with %j sends the events that were queued", (settings) => {
-    const { levels, renameHandler, write } = setUp(members, settings);
-    for (const level of [WARNING, CRITICAL, WARNING]) write(level);
-    renameHandler("a", "b");
-    write(OK);
-    expect(levels()).toEqual([WARNING, CRITICAL, WARNING, OK]);
-  });
+  test.each([{}, { keep: "all" }])(
+    "a renamed handler sends the events that were queued (%j)",
+    (settings) => {
+      const { levels, renameHandler, write } = setUp(members, settings);
+      for (const level of [WARNING, CRITICAL, WARNING]) write(level);
+      renameHandler("a", "b");
+      write(OK);
+      expect(levels()).toEqual([WARNING, CRITICAL, WARNING, OK]);
+    },
+  );
 });

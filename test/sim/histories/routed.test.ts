@@ -14,6 +14,6 @@ for (const members of [1, 3]) {
   );
 }
 
-test("an alert is sent again after a request with an unknown outcome has omitted it", () => {
+test("an alert is sent again if it was left out of a request whose outcome is unknown", () => {
   expect(playRouted(routedPlan(41, 1)).violations).toEqual([]);
 });

@@ -39,19 +39,22 @@ test("the events that were queued when an edit renumbered their node are sent", 
   expect([...new Set(sent.map(({ tick }) => tick))]).toEqual([1, 2, 3, 4, 5, 6, 7]);
 });
 
-test.each(MEMBERS)("a receiver that only member %i still notified gets its recovery", (member) => {
-  play(
-    [...times(8, OK), ...times(9, CRITICAL), ...times(12, OK)],
-    [
-      { kind: "partition", member, atMs: 1_000, forMs: 15_000 },
-      { kind: "move", handler: SCRIPT, atMs: 2_000, forMs: 0 },
-      ...crash(15_500, member),
-    ],
-  );
-});
+test.each(MEMBERS)(
+  "a receiver that only one member still notified gets its recovery (member %i)",
+  (member) => {
+    play(
+      [...times(8, OK), ...times(9, CRITICAL), ...times(12, OK)],
+      [
+        { kind: "partition", member, atMs: 1_000, forMs: 15_000 },
+        { kind: "move", handler: SCRIPT, atMs: 2_000, forMs: 0 },
+        ...crash(15_500, member),
+      ],
+    );
+  },
+);
 
 test.each(repeats([14, 16, 18]))(
-  "the old receiver gets its recovery after another crash %i ms into the restart",
+  "the old receiver gets its recovery despite a second crash (%i ms into the restart)",
   (ms) => {
     play(
       [...times(8, OK), ...times(9, CRITICAL), ...times(12, OK)],

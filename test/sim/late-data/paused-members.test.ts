@@ -85,7 +85,7 @@ test.each([
   ["has passed", 60, "+-"],
   ["has not reached", 16, ""],
 ])(
-  "a resolved critical alert triggers a call only if its warning has lasted until the call's step: it %s that step",
+  "a past critical alert triggers a call only if the incident lasted until the call was due (it %s that step)",
   (_, end, signs) => {
     const site = new Site(1);
     const [member] = site.sim.members;
@@ -109,7 +109,7 @@ test.each([
   ["is shorter than the delay", [50, 65], false, ""],
   ["is acknowledged at once", [20, 65], true, ""],
 ])(
-  "an SQL incident that ends just after a stall is sent only if it is unacknowledged and outlasts the delay: it %s",
+  "an SQL incident during a stall is sent only if it still needs a page (it %s)",
   (_, bad, isAcknowledged, signs) => {
     let startMs = Infinity;
     const story = { rule: "threshold", bad: [bad] };

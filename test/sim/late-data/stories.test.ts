@@ -45,7 +45,7 @@ test.each([
 });
 
 test.each(repeats(["failed source", "restart"].flatMap((one) => [10, 800].map((ms) => [one, ms]))))(
-  "after a %s with queries of %i ms, a missed critical alert is sent, and is repeated only if it fires again",
+  "a critical alert that was missed during an outage is sent without needless repeats (%s, queries of %i ms)",
   (disturbance, queryMs) => {
     const hosts = [3, 5, 7, 9].flatMap((warnings) =>
       [0, 4, 6].map((criticals) =>
@@ -69,7 +69,7 @@ test.each(
     ["slow source", "stall", "restart", "failed source"].map((one) => [one, members]),
   ),
 )(
-  "after a %s, groups that were sent a warning get its rise to critical once, on %i members",
+  "groups are notified once of a warning that turned critical during an outage (%s, %i members)",
   (disturbance, members) => {
     // In periods: the critical begins before or in the gap, and ends in it, at its edge or after it.
     const hosts = [2, 10, 11, 13].flatMap((rise) =>
@@ -98,13 +98,16 @@ test.each(
 test.each([
   ["a second critical in the gap", 31, 2],
   ["no critical if the gap has only the warning", 21, 1],
-])("a route whose last message resolved a critical alert gets %s", (_, value, count) => {
-  const hosts = [Array(40).fill(21).fill(31, 0, 7).fill(value, 10, 20)];
-  const story = { members: 1, from: 47, to: 104, rule: "threshold", queryMs: 10, hosts };
-  const messages = playLevels({ ...story, disturbance: "slow source", hasGroups: true }, 280);
-  const routed = messages.filter(({ receiver }) => receiver === "route");
-  expect(routed.map(({ level }) => level)).toEqual(Array(count).fill([CRITICAL, OK]).flat());
-});
+])(
+  "a route gets a second critical alert only if the missed data contains one (%s)",
+  (_, value, count) => {
+    const hosts = [Array(40).fill(21).fill(31, 0, 7).fill(value, 10, 20)];
+    const story = { members: 1, from: 47, to: 104, rule: "threshold", queryMs: 10, hosts };
+    const messages = playLevels({ ...story, disturbance: "slow source", hasGroups: true }, 280);
+    const routed = messages.filter(({ receiver }) => receiver === "route");
+    expect(routed.map(({ level }) => level)).toEqual(Array(count).fill([CRITICAL, OK]).flat());
+  },
+);
 
 const STREAM = {
   flushMs: 50,
@@ -244,7 +247,7 @@ const CASES = {
 };
 
 test.each(repeats([1, 3]).flatMap((members) => Object.keys(CASES).map((name) => [name, members])))(
-  "%s pages as it would with timely data, on %i members",
+  "late data pages just as timely data would (%s, %i members)",
   (name, members) => {
     const [story, pages] = CASES[name];
     const bad = (story.bad.match(/\S+/g) ?? []).map((span) => span.split("-").map(Number));
@@ -260,7 +263,7 @@ test.each(repeats([1, 3]).flatMap((members) => Object.keys(CASES).map((name) => 
 );
 
 test.each(["ordinary", "table updated in place"])(
-  "a failure that begins soon after an outage pages on time in the scenario %p",
+  "a failure that begins soon after an outage pages on time (scenario: %p)",
   (user) => {
     for (let start = 165; start < 300; start += 30) {
       const story = { ...OUTAGE, members: 1, rule: "for on selected rows", user, lastBad: 400 };
@@ -270,7 +273,7 @@ test.each(["ordinary", "table updated in place"])(
   },
 );
 
-test("a pending alert pages right after a restart, although the rows of the first missed period were overwritten", () => {
+test("a pending alert pages right after a restart, even if some missed rows were overwritten", () => {
   const story = {
     ...SQL,
     members: 1,
@@ -287,7 +290,7 @@ test.each([
   [1, [[100, 250]]],
   [0, []],
 ])(
-  "after a restart, a window gives %i warnings if rows are missing during the seconds %j",
+  "a window warns of a withheld alert after a restart only if rows are missing (%i warnings, missing at %j s)",
   (count, bad) => {
     const story = { ...SQL, members: 1, rule: "missing rows in a long window", bad, lastBad: 250 };
     const { warnings } = outcomeOf(story);
@@ -302,7 +305,7 @@ test.each([
   ["no rows are missing", "ordinary", [], 110, 0],
   ["a shipper has resent the missing rows", "shipper", [], 150, 0],
 ])(
-  "after an outage, the status reports a withheld alert only while rows are missing: %s",
+  "the status reports a withheld alert only while rows are missing (%s)",
   (_, user, bad, end, count) => {
     const story = { ...OUTAGE, members: 1, rule: "missing rows", to: 92, user, bad };
     const { messages, warnings } = play(story, end);
@@ -317,7 +320,7 @@ test.each([
   ["outlasts", 180, "+-"],
   ["ends during", 140, ""],
 ])(
-  "an incident in a stall is sent as a digest only if it outlasts a silence: it %s the silence",
+  "an incident during a stall is sent as a digest only if it outlasts a silence (it %s the silence)",
   (_, end, signs) => {
     const story = {
       ...STREAM,
@@ -343,13 +346,16 @@ test.each([
   ["ends right after its repair", 185, 1],
   ["ends right after its repair on three members", 185, 3],
   ["goes on for longer than the digest's wait", 205, 1],
-])("a digest gets an incident once if it spans an outage, and %s", (_, end, members) => {
-  const story = { ...OUTAGE, members, rule: "for", to: 122, user: "shipper" };
-  const { actual, violations } = compare({ ...story, bad: [[55, end]], lastBad: end });
-  expect([violations, actual.messages.digest.map(({ sign }) => sign)]).toEqual([[], ["+", "-"]]);
-});
+])(
+  "a digest reports an incident that spans an outage once (the incident %s)",
+  (_, end, members) => {
+    const story = { ...OUTAGE, members, rule: "for", to: 122, user: "shipper" };
+    const { actual, violations } = compare({ ...story, bad: [[55, end]], lastBad: end });
+    expect([violations, actual.messages.digest.map(({ sign }) => sign)]).toEqual([[], ["+", "-"]]);
+  },
+);
 
-test("resent rows that look like a change reach only receivers without a delay", () => {
+test("a false change from resent rows reaches only the receivers that have no delay", () => {
   const story = {
     ...OUTAGE,
     members: 1,
@@ -362,7 +368,7 @@ test("resent rows that look like a change reach only receivers without a delay",
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
 });
 
-test("a catch-up that takes a minute delays a recovery only until the gap has left the window", () => {
+test("a slow catch-up delays a recovery only until the data gap has left the window", () => {
   const story = { ...SQL, members: 1, rule: "window", to: 127, user: "slow query", queryMs: 2_400 };
   const { chat } = outcomeOf({ ...story, from: 67, bad: [[30, 65]], lastBad: 200 }).messages;
   expect(chat).toEqual([
@@ -376,7 +382,7 @@ test.each([
   ["failed source", "growth of a counter"],
   ["failed source", "average window"],
 ])(
-  'after a %s, a false alert from the incomplete data of the rule "%s" reaches no receiver with a delay',
+  'delayed receivers are spared a false alert from incomplete data (after a %s, rule: "%s")',
   (disturbance, rule) => {
     const story = { ...SQL, members: 1, disturbance, rule, user: "slow query", queryMs: 1_500 };
     const { after, chat, digest, rota, route } = outcomeOf({
@@ -388,7 +394,7 @@ test.each([
   },
 );
 
-test("an incident whose data ends during a silence is not sent, although lagging timely data would send it", () => {
+test("a late incident is not sent if its data ends during a silence", () => {
   const story = {
     ...STREAM,
     members: 1,
@@ -401,7 +407,7 @@ test("an incident whose data ends during a silence is not sent, although lagging
   expect([violations, punctual.messages.route.length, actual.messages.route]).toEqual([[], 2, []]);
 });
 
-test("a member that is down when a silence ends counts the silenced time toward a rota's delay", () => {
+test("a member that missed the end of a silence counts the silenced time towards a rota's delay", () => {
   const { actual, punctual, violations } = compare(storyOf(1_210_064, 3));
   expect([violations, punctual.messages.rota]).toEqual([[], []]);
   expect(actual.messages.rota.map(({ sign }) => sign)).toEqual(["+", "-"]);
@@ -413,14 +419,14 @@ test.each(
     ["ordinary", 2],
   ]),
 )(
-  "if group_wait expires while all members stall, a route in the scenario %p sends %i messages",
+  "a stall across group_wait hides an incident from a route only if clocks are skewed (scenario: %p, %i messages)",
   (user, count) => {
     const { rota, route } = outcomeOf({ ...storyOf(1_310_032, 3), user, bad: [[25, 90]] }).messages;
     expect([rota.length, route.length]).toEqual([2, count]);
   },
 );
 
-test("a recovery is delayed by a host that died during a stall, so a brief alert outlasts the handler's delay", () => {
+test("a brief alert reaches a delayed handler if a dead host holds up its recovery", () => {
   const story = {
     ...STALL,
     members: 1,
@@ -438,7 +444,7 @@ test.each([
   ["table updated in place", 2],
   ["ordinary", 0],
 ])(
-  "in the scenario %p, two spikes around an outage cause %i messages with .for()",
+  "two spikes around an outage satisfy .for() only if the rows in between were overwritten (scenario: %p, %i messages)",
   (user, count) => {
     const { actual, violations } = compare({ ...storyOf(1_400_951, 1), user });
     expect([violations, actual.messages.chat.length]).toEqual([[], count]);

@@ -92,7 +92,7 @@ test("another member takes over within seconds if the one that catches up is kil
   expect(sent(chain, "firing pay")).toHaveLength(1);
 });
 
-test("a brief outage that exceeds the rule's limit pages, and the rule counts as having had data", () => {
+test("a rule that exceeds its limit during a brief outage pages, and is not reported as lacking data", () => {
   const chain = new Chain({ kind: "promql", members: 1, seed: 1, hasHealthRoute: true });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.fleet.hosts = [];

@@ -30,14 +30,14 @@ const SAMPLE = [
 const OTHERS = PAIRS.filter((pair) => !SAMPLE.some((one) => Bun.deepEquals(one, pair)));
 
 test.each(repeats([...SAMPLE, ...OTHERS], SAMPLE.length))(
-  "on one member with a %s rule, somebody is notified when %s",
+  "a single member notifies somebody when a rule stops working (%s rule: %s)",
   (kind, name) => expect(play(planOf(kind, faultNamed(name), 1, SEED))).toEqual([]),
 );
 
 const DATA_PAIRS = PAIRS.filter(([kind, name]) => kind !== "posted" && faultNamed(name).change);
 
 test.each(repeats(DATA_PAIRS.toReversed(), 3))(
-  "a %s rule is not shown as working if, from its start, %s",
+  "a rule that has never worked is not shown as working (%s rule: %s)",
   (kind, name) =>
     expect(play({ ...planOf(kind, faultNamed(name), 1, SEED), isFromStart: true })).toEqual([]),
 );
@@ -50,7 +50,7 @@ const SEQUENCES = DATA_PAIRS.map(([kind, first], i) => {
 }).toReversed();
 
 test.each(repeats(SEQUENCES, 3))(
-  "with a %s rule, somebody is notified when %s (from its start: %p), and then %s",
+  "somebody is notified of two faults in a row (%s rule; first: %s; from the start: %p; second: %s)",
   (kind, first, isFromStart, second) => {
     const plan = planOf(kind, faultNamed(second), 1, SEED);
     expect(play({ ...plan, earlier: faultNamed(first), isFromStart })).toEqual([]);
@@ -61,7 +61,7 @@ test.each(repeats(SEQUENCES, 3))(
 const ROTATED = FAULTS.map(({ kinds, name }, i) => [kinds[i % kinds.length], name] as const);
 
 test.each(repeats(ROTATED))(
-  "on three members with a %s rule, somebody is notified when %s",
+  "three members notify somebody when a rule stops working (%s rule: %s)",
   (kind, name) => expect(play(planOf(kind, faultNamed(name), 3, SEED))).toEqual([]),
 );
 
@@ -87,7 +87,10 @@ test.each(
     ] as const,
     2,
   ),
-)("with %j off, the test detects that a %s rule notifies nobody when %s", (key, kind, name) => {
-  const plan = { ...planOf(kind, faultNamed(name), 1, SEED), settings: `${key} = false` };
-  expect(play(plan)).toEqual([expect.stringMatching(/^nobody has noticed in time/)]);
-});
+)(
+  "the check detects a missed page when a health alert is turned off (%j, %s rule: %s)",
+  (key, kind, name) => {
+    const plan = { ...planOf(kind, faultNamed(name), 1, SEED), settings: `${key} = false` };
+    expect(play(plan)).toEqual([expect.stringMatching(/^nobody has noticed in time/)]);
+  },
+);

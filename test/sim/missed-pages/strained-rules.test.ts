@@ -24,7 +24,7 @@ const healthOf = (chain: Chain) =>
   firing(chain).filter(({ labels }) => labels["kapacitor_topic"] === "kapacitor");
 
 test.each(repeats([1, 3]))(
-  "with %d members, each rule of a busy source fires, and one health alert says that it is busy",
+  "all rules of a busy source fire, and one health alert reports the source (%d members)",
   (members) => {
     const chain = start(members);
     let queryMs = 9_000;
@@ -58,7 +58,7 @@ test.each(repeats([1, 3]))(
 );
 
 test.each(repeats([1, 3]))(
-  "with %d members, a rule that exceeds its alert limit fails, and pages until it is within the limit again",
+  "a rule that exceeds its alert limit pages until it is within the limit again (%d members)",
   (members) => {
     const chain = start(members);
     chain.edit({ script: `${RULES.promql.rule}.limit(2)` });

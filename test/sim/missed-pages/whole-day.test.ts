@@ -39,7 +39,7 @@ const summaries = ({ story }) => story.filter((line) => /firing .*Daily summary/
 const ENDED = "rule had a critical alert that has ended:";
 
 test.each(repeats([1, 3]))(
-  "with %d members, an alert that is routed to a null receiver appears in one daily summary, despite a kill",
+  "an alert for a null receiver appears in one daily summary, despite a kill (%d members)",
   (members) => {
     const chain = start(members);
     chain.route('receiver: "null"');
@@ -94,7 +94,7 @@ function inhibitedByScript(members, routeOfCause) {
 const SUPPRESSED = [expect.stringContaining(`${ENDED} inhibited by cause, which reached nobody`)];
 
 test.each(repeats([1, 3]))(
-  "with %d members, the daily summary lists an alert that .inhibit() suppressed if its cause notified nobody",
+  "the daily summary lists an inhibited alert whose cause notified nobody (%d members)",
   (members) => {
     const { chain, paged } = inhibitedByScript(members, '"null"');
     incident(chain);
@@ -126,7 +126,7 @@ test("the daily summary omits a suppressed alert that pages after its cause has 
   expect(paged()).toEqual(["rule"]);
 });
 
-test("the daily summary lists an alert that paged, was silenced, and fires again during that silence", () => {
+test("the daily summary lists an alert that fires again during a silence", () => {
   const chain = start();
   incident(chain, () => silence(chain, 720));
   expect(summaries(chain)).toEqual([]);
@@ -134,7 +134,7 @@ test("the daily summary lists an alert that paged, was silenced, and fires again
   expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} muted by silence`)]);
 });
 
-test("the daily summary omits an alert that paged and was silenced, although its sender's clock is ahead", () => {
+test("the daily summary omits a silenced alert that has paged, even if its sender's clock is ahead", () => {
   const chain = start();
   const lines = chain.fleet.lines.bind(chain.fleet);
   chain.fleet.lines = (nowMs) => lines(nowMs + 90_000);
@@ -178,7 +178,7 @@ test.each([
   },
 );
 
-test("the daily summary lists an alert that has fired for less than a day only together with a resolved one", () => {
+test("an alert that has fired for less than a day does not trigger a daily summary by itself", () => {
   const chain = start();
   chain.route('receiver: "null"');
   chain.postOnce({ alertname: "Young", severity: "critical" });
@@ -217,7 +217,7 @@ test.each([
 });
 
 test.each(repeats([1, 3]))(
-  "with %d members, an exceeded limit pages each affected team at the level of its own alerts",
+  "an exceeded limit pages each affected team at the level of that team's alerts (%d members)",
   (members) => {
     const chain = start(members, { kind: "promql", hasHealthRoute: false });
     chain.route("receiver: pager, matchers: ['team =~ .+']");
@@ -243,7 +243,7 @@ test.each(repeats([1, 3]))(
 );
 
 test.each(repeats([1, 3]))(
-  "with %d members, a newly rejected sender is reported once, despite kills",
+  "a newly rejected sender is reported once, despite kills (%d members)",
   (members) => {
     const chain = start(members, { kind: "posted" });
     const reject = (minutes, ...senders) => {

@@ -55,7 +55,7 @@ const EDITS = [
 
 describe.each(repeats([1, 3]))("with %i members", (members) => {
   test.each(EDITS)(
-    "a receiver that is edited to have %s does not restart the waits that have passed",
+    "editing a receiver does not restart the waits that have passed (%s)",
     (_, config, later) => {
       const site = start(members);
       site.at(60 + 90).load(routes(config));
@@ -64,7 +64,7 @@ describe.each(repeats([1, 3]))("with %i members", (members) => {
   );
 
   test.each(repeats(EDITS))(
-    "a restart after a receiver is edited to have %s delays no page",
+    "a restart after a receiver is edited delays no page (%s)",
     (_, config, later) => {
       const site = start(members);
       site.at(60 + 80).load(routes(config));
@@ -77,7 +77,7 @@ describe.each(repeats([1, 3]))("with %i members", (members) => {
   );
 
   test.each(["repeat: 50s", "group: true"])(
-    "reminders with %s do not delay the new steps",
+    "reminders do not delay the steps of an edited receiver (%s)",
     (key) => {
       const reminding = (config) =>
         routes(`${config}, ${key}`).replace("5s}", "5s, repeat_interval: 50s}");
@@ -89,7 +89,7 @@ describe.each(repeats([1, 3]))("with %i members", (members) => {
     },
   );
 
-  test("a fallback that is added after it would have been due is notified at once", () => {
+  test("a new fallback is notified at once if its step is already overdue", () => {
     const site = start(members);
     site.at(60 + 200).load(routes(`${SHORT}, otherwise: new/webhook-0`));
     expect(pagesOf(site)).toEqual(["0 anna", "60 ben", "120 old", "200 new"]);
@@ -101,7 +101,7 @@ describe.each(repeats([1, 3]))("with %i members", (members) => {
     expect(pagesOf(site)).toEqual(["0 anna", "60 ben", "120 chris", "180 old"]);
   });
 
-  test("a person whose page a silence delayed keeps their full time to respond after the steps are edited", () => {
+  test("a person keeps their full time to respond after a silence, even if the steps are edited", () => {
     const site = start(members);
     const silence = site.at(60 + 30).silence([{ name: "alertname", value: "Down" }]);
     site.at(60 + 200).expire(silence);

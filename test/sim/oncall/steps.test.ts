@@ -66,12 +66,9 @@ test.each([
   [1, true],
   [3, false],
   [3, true],
-])(
-  "with %i members and group: %p, everybody is paged once at each of their steps",
-  (members, group) => {
-    expectOnTime(pagesOf(start(members, group)), 3, 0);
-  },
-);
+])("everybody is paged once at each of their steps (%i members, group: %p)", (members, group) => {
+  expectOnTime(pagesOf(start(members, group)), 3, 0);
+});
 
 /** Just before, during and after each page, and between the pages. */
 const MOMENTS = [0, 30, 60, 120, 150, 180, 240, 270, 300, 360].flatMap((due) =>
@@ -84,7 +81,7 @@ const FAILURES = [
 ];
 
 test.each(repeats(FAILURES))(
-  "every page is on time if the sender crashes after %p s, with group: %p",
+  "every page is on time if the sender crashes (after %p s, group: %p)",
   (second, group) => {
     const site = start(3, group, Math.round(second * 100));
     site.at(60 + second).sim.members[site.sender()].crash(false);
@@ -93,7 +90,7 @@ test.each(repeats(FAILURES))(
 );
 
 test.each(repeats([125, 5, 45, 65, 185, 245]))(
-  "every page is on time if the sender is down for a whole loop from second %i, and then returns",
+  "every page is on time if the sender is down for a whole escalation loop (from second %i)",
   (second) => {
     const site = start(3, false, second);
     const sender = site.at(60 + second).sim.members[site.sender()];

@@ -17,11 +17,14 @@ const WAYS = [
 ] as const;
 
 describe.each(CUTS_MS)("a one-way network cut of %i ms", (cutMs) => {
-  test.each(WAYS)("from owner %i to owner %i: each alert is sent once", (from, to) => {
-    expectEachOnce(cutMs, from, to, 3);
-  });
+  test.each(WAYS)(
+    "each alert is sent once despite a one-way network cut (from owner %i to owner %i)",
+    (from, to) => {
+      expectEachOnce(cutMs, from, to, 3);
+    },
+  );
 
-  test("between the only two owners of three members: each alert is sent once", () => {
+  test("each alert is sent once despite a one-way network cut between the only two owners", () => {
     expectEachOnce(cutMs, 0, 1, 2);
   });
 });

@@ -51,7 +51,7 @@ test.each([0, 1, MEMBERS - 1])("every owner gets an event that only owner %i rai
   expect(Math.max(...crew.sends.map(({ at, time }) => at - time))).toBeLessThan(100);
 });
 
-test("a flapping alert that only distant owners raise is sent in order", () => {
+test("a flapping alert that only low-ranked owners raise is sent in order", () => {
   for (let seed = 1; seed <= 3; seed++) {
     const { crew, distant } = started(seed);
     for (let i = 0; i < EVENTS; i++)
@@ -76,7 +76,7 @@ describe("events that only a distant owner raises are not lost", () => {
         for (const index of ranking.slice(0, DIRECT_OWNERS)) crew.kill(index);
       },
     ],
-  ])("when %s", (_, disturb) => {
+  ])("events that only a low-ranked owner raises are all sent (%s)", (_, disturb) => {
     const cluster = started();
     const { crew, distant } = cluster;
     raiseAll(crew, [distant[0]]);
@@ -87,7 +87,7 @@ describe("events that only a distant owner raises are not lost", () => {
     expect(twice(crew).length).toBeLessThanOrEqual(1);
   });
 
-  test("when it leaves before the first owner has requested them", () => {
+  test("a low-ranked owner that leaves passes on the events that only it has raised", () => {
     const { crew, distant } = started();
     crew.raise({ id: "last" }, 100, [distant[0]], 0);
     crew.at(100.05, () => crew.leave(distant[0]));

@@ -24,7 +24,7 @@ function started(members: number, redundancy = 0): { crew: Crew; others: number[
 
 describe("members that all raise the same events", () => {
   test.each(repeats([2, 3]))(
-    "with %i members, only the first owner forwards its copies",
+    "only the first owner forwards an event that all members raise (%i members)",
     (members) => {
       const { crew } = started(members);
       const first = crew.ranking()[0] ?? 0;
@@ -54,7 +54,7 @@ describe("members that all raise the same events", () => {
 });
 
 describe("a first owner that stops raising the shared events", () => {
-  test("delays only a few events, and only briefly", () => {
+  test("few events are delayed when the first owner stops raising them", () => {
     const { crew, others } = started(3);
     stream(crew, "both", 100, 50, crew.members);
     stream(crew, "others", 2100, 100, others);
@@ -67,7 +67,7 @@ describe("a first owner that stops raising the shared events", () => {
     expect(late.length).toBeLessThan(5);
   });
 
-  test("still gets the events of an alert in order", () => {
+  test("an alert's events stay in order when the first owner stops raising them", () => {
     const { crew, others } = started(3);
     stream(crew, "both", 100, 10, crew.members);
     const times = Array.from({ length: 10 }, (_, i) => 1_100 + i * 20);
@@ -77,7 +77,7 @@ describe("a first owner that stops raising the shared events", () => {
     expect(crew.sends.filter(({ id }) => id === "a").map(({ time }) => time)).toEqual(times);
   });
 
-  test("is trusted to forward events again after it has raised enough of them in a row", () => {
+  test("peers rely on the first owner to forward events again once it has raised enough in a row", () => {
     const { crew, others } = started(3);
     stream(crew, "both", 100, 10, crew.members);
     stream(crew, "others", 1100, 10, others);
@@ -111,7 +111,7 @@ test("with one owner per topic, no member waits for the first owner to forward a
   expect(crew.total("left_to_first_owner")).toBe(0);
 });
 
-test("a settled message is forwarded once after the owners change, even while another handler's send is pending", () => {
+test("the report of a finished send is forwarded once after the owners change", () => {
   const EVENTS = 20;
   const crew = new Crew({
     seed: 7,

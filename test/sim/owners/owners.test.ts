@@ -20,7 +20,7 @@ describe("without faults", () => {
     [5, 2, 2],
     [5, 3, 1],
   ])(
-    "%i members, redundancy %i, %i producers: the first owner sends each event once and promptly",
+    "the first owner sends each event once and promptly (%i members, redundancy %i, %i producers)",
     (members, redundancy, producers) => {
       for (const seed of SEEDS) {
         const topics = ["a", "b", "c"];
@@ -59,7 +59,7 @@ describe("without faults", () => {
 });
 
 describe.each(SEEDS)("seed %i: owners that fail", (seed) => {
-  test("the first owner dies before sending: the next one sends soon", () => {
+  test("the next owner sends promptly if the first owner dies before sending", () => {
     const crew = new Crew({ seed, members: 3 });
     const [first = 0, ...others] = crew.ranking();
     crew.at(100, () => crew.kill(first));
@@ -191,7 +191,7 @@ describe.each(SEEDS)("seed %i: unresponsive members", (seed) => {
 });
 
 describe.each(SEEDS)("seed %i: membership changes under load", (seed) => {
-  test("a member is added: no loss, no duplicate", () => {
+  test("no event is lost or duplicated when a member is added", () => {
     const crew = new Crew({ seed, members: 4, inside: 3, redundancy: seed % 3 });
     for (let i = 0; i < 200; i++) crew.raise({ id: `id${i}` }, 100 + i * 20, [0, 1, 2]);
     crew.at(2000, () => crew.add(3));
@@ -200,7 +200,7 @@ describe.each(SEEDS)("seed %i: membership changes under load", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("a live member is removed: no loss, no duplicate", () => {
+  test("no event is lost or duplicated when a live member is removed", () => {
     const crew = new Crew({ seed, members: 3, redundancy: seed % 3, endpointMs: 100 });
     const [first = 0, ...others] = crew.ranking();
     for (let i = 0; i < 100; i++) crew.raise({ id: `id${i}` }, 100 + i * 20);
@@ -211,7 +211,7 @@ describe.each(SEEDS)("seed %i: membership changes under load", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("a member leaves: no loss, no duplicate, no wait", () => {
+  test("no event is lost, duplicated or delayed when a member leaves", () => {
     const crew = new Crew({ seed, members: 3, redundancy: seed % 3 });
     const [first = 0] = crew.ranking();
     for (let i = 0; i < 200; i++) crew.raise({ id: `id${i}` }, 100 + i * 20);

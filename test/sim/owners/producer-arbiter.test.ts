@@ -97,7 +97,7 @@ describe("batch tasks on unaligned schedules", () => {
 });
 
 describe("repeats of one level", () => {
-  test("are sent once per interval, even if producers count the interval from different starts", () => {
+  test("repeats of one level are sent once per interval, even if the producers' schedules differ", () => {
     const crew = cluster(2);
     const [lead, other] = roles(crew);
     for (let i = 0; i < 10; i++) {
@@ -113,7 +113,7 @@ describe("repeats of one level", () => {
 });
 
 describe("producers that agree", () => {
-  test("cause no delay, whatever their lag and however often one misses an event", () => {
+  test("producers that agree cause no delay, even if they lag or miss events", () => {
     for (const seed of seeds(1, 15)) {
       const crew = cluster(seed, seed % 3);
       const changes: readonly Level[] = [2, 3, 1, 0];
@@ -135,7 +135,7 @@ describe("producers that agree", () => {
     }
   });
 
-  test("cause no lasting delay when a member restarts", () => {
+  test("producers that agree cause no lasting delay when a member restarts", () => {
     for (const seed of seeds(1, 20)) {
       const crew = cluster(seed);
       const [, second] = roles(crew);
@@ -156,7 +156,7 @@ describe("producers that agree", () => {
   });
 });
 
-test("an event that was dropped as another producer's duplicate is sent when the lead producer raises it after a change", () => {
+test("an event that was dropped as a duplicate is sent once the lead producer reports it as a change", () => {
   for (const seed of seeds(1, 10)) {
     const crew = cluster(seed, 1);
     const [, lead, other] = roles(crew);

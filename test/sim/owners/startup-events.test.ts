@@ -80,7 +80,7 @@ test("if all members have restarted, the first owner gets the others' events bef
   expect(crew.sends.map(({ time }) => time - RAISED_MS)).toEqual([-10, 0]);
 });
 
-test("the next event of an alert that another member has raised too is not delayed", () => {
+test("an event is sent without delay after a restart if a peer has raised the same alert", () => {
   const { crew, first } = withRestartedFirstOwner();
   crew.raise({ id: "a" }, RAISED_MS, [first]);
   crew.at(RAISED_MS + 10, () => crew.publish(crew.ranking()[1], eventOf("t", "a", RAISED_MS, 3)));

@@ -29,7 +29,7 @@ test.each([
   [3, 1],
   [5, 2],
 ])(
-  "%i members, redundancy %i: each alert is sent once and promptly, and each member counts it",
+  "each alert is sent once and promptly, and counted on every member (%i members, redundancy %i)",
   (members, redundancy) => {
     for (const seed of SEEDS) {
       const crew = running({ seed, members, redundancy });
@@ -79,7 +79,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("if all members are killed while alerts wait for a slow endpoint, each is sent, and only those in flight twice", () => {
+  test("alerts that wait for a slow endpoint are all sent after every member is killed", () => {
     const crew = running({ seed, members: 3, redundancy: 2, atOnce: 2, endpointMs: 300 });
     for (let i = 0; i < 30; i++) raise(crew, `id${i}`, 2100 + i * 10);
     const begun = new Set<string>();

@@ -63,7 +63,7 @@ test.each(CASES)("a delayed write does not resolve a firing alert (%j)", async (
   expect(await messagesOf({ ...timing, isFull: (second) => second >= 60 })).toEqual(["firing"]);
 });
 
-test("a late point that no other member has got still fires", async () => {
+test("a late point that reaches only one member still raises an alert", async () => {
   const late = (nowMs) => `disk,host=alpha,path=/data used_percent=97 ${nowMs - 82_500}`;
   const messages = await messagesOf({ delay: 8, hosts: 200, isFull: () => false, late });
   expect(messages).toEqual(["firing", "resolved"]);

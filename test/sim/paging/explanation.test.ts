@@ -74,7 +74,7 @@ test.each([
   ],
   ["", "critical", "chat was notified."],
 ])(
-  "with the routes %s, a %s alert has the same explanation before and after it resolves",
+  "an alert has the same explanation before and after it resolves (routes: %s, alert: %s)",
   async (routes, severity, text) => {
     using site = await start(routes);
     expect([await post(site, severity), await post(site, severity, "resolved")]).toEqual([
@@ -108,7 +108,7 @@ test("the explanation of a resolved alert still says that nobody was on call", a
   expect(await post(site, "critical", "resolved")).toContain("firing while nobody was on call");
 });
 
-test("if a route is corrected after the recovery, the explanation says that the alert was not routed there", async () => {
+test("the explanation of a resolved alert is based on the routes at the time, not on a later correction", async () => {
   using site = await start(CRITICAL);
   await post(site, "warning");
   await post(site, "warning", "resolved");
@@ -123,7 +123,7 @@ test.each([
   ["silenced, but shorter than its delay", true, 0, "the alert resolved before it was sent.", 0],
   ["not silenced", false, 60, "were notified.", 2],
 ])(
-  "the explanation is correct for a handler with `after` and an alert that was %s",
+  "the explanation is correct for a handler with `after` (the alert was %s)",
   async (_, isSilenced, more, text, count) => {
     using site = await start(CRITICAL);
     const handler = { id: "late", kind: "ntfy", after: "50s", options: { topic: "ben-0" } };

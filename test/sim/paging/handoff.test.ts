@@ -46,7 +46,7 @@ const untilHandoff = (site) =>
   site.until(site.now + (Date.parse("2023-11-14T23:32Z") - site.wallMs) / 1000);
 
 test.each([1, 3])(
-  "with %i members, both messages list what is open, also after a restart",
+  "both handoff messages list the open incidents, even after a restart (%i members)",
   async (members) => {
     using site = await openSite(members);
     const matchers = [{ name: "tag:alertname", value: "Raid|Replica", isRegex: true }];
@@ -85,7 +85,7 @@ test.each([1, 3])(
   },
 );
 
-test("without open incidents, or if they cannot be read, both messages are still sent", async () => {
+test("both handoff messages are sent even if there are no readable open incidents", async () => {
   using site = await openSite(1);
   await site.until(1_800);
   serverOf(site.entrance).cluster.oncall.uses = () => {

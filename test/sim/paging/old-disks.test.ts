@@ -46,7 +46,7 @@ const firing = (site) =>
   });
 
 test.each(repeats([0, 1, 2]))(
-  "restored member %i drops a finished alert, and keeps one that has fired for months",
+  "a member restored from an old disk keeps only the alerts that still fire (member %i)",
   async (index) => {
     using site = await siteOf();
     const restored = site.sim.members[index];
@@ -65,7 +65,7 @@ test.each(repeats([0, 1, 2]))(
 );
 
 test.each(repeats([0, 1, 2]))(
-  "member %i does not repeat a recovery when it returns after four days",
+  "a member that returns after four days does not repeat a recovery (member %i)",
   async (index) => {
     using site = await siteOf();
     const away = site.sim.members[index];
@@ -96,7 +96,7 @@ test("members that were all off for a week, and return one by one, keep their al
 });
 
 test.each([false, true])(
-  "an alert that only a cut-off member has received survives its restart (restored before: %p)",
+  "an alert that only a cut-off member has received survives that member's restart (restored before: %p)",
   async (isRestored) => {
     using site = await siteOf();
     const { members, network } = site.sim;
@@ -164,7 +164,7 @@ test.each(["is new", "was restored too"])(
 );
 
 test.each([180, 7_200])(
-  "of two members, the one with the correct clock reports a missed job (the other is %i s behind)",
+  "the member with the correct clock reports a missed job (its only peer is %i s behind)",
   async (seconds) => {
     using site = await siteOf(2);
     const [correct, wrong] = site.sim.members;

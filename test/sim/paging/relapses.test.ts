@@ -41,29 +41,35 @@ async function write(site, second, used) {
 test.each([
   [97, 2],
   [92, 1],
-])("with a match for values above 95, a relapse to %i results in %i pages", async (used, pages) => {
-  using site = await start(1, '("used" > 95.0)');
-  await write(site, 0, 97);
-  await write(site, 20, 85);
-  await write(site, 400, used);
-  await site.until(700);
-  expect(site.messages.length).toBe(pages);
-});
+])(
+  "an alert that gets worse again pages only if `match` accepts the new value (value: %i, pages: %i)",
+  async (used, pages) => {
+    using site = await start(1, '("used" > 95.0)');
+    await write(site, 0, 97);
+    await write(site, 20, 85);
+    await write(site, 400, used);
+    await site.until(700);
+    expect(site.messages.length).toBe(pages);
+  },
+);
 
 test.each([
   [80, 1],
   [400, 2],
-])("if a member is down when a warning rises at %i s, there are %i pages", async (at, pages) => {
-  using site = await start(3, "level() == CRITICAL");
-  await write(site, 0, 97);
-  await write(site, 20, 85);
-  await site.until(40);
-  await site.stop("disks", false);
-  await write(site, at, 97);
-  await write(site, 480, 97);
-  await site.until(500);
-  await site.stop("disks", false);
-  await write(site, 530, 97);
-  await site.until(800);
-  expect(site.messages.length).toBe(pages);
-});
+])(
+  "a return to critical pages again only after a long enough break, even with a member down (at %i s, pages: %i)",
+  async (at, pages) => {
+    using site = await start(3, "level() == CRITICAL");
+    await write(site, 0, 97);
+    await write(site, 20, 85);
+    await site.until(40);
+    await site.stop("disks", false);
+    await write(site, at, 97);
+    await write(site, 480, 97);
+    await site.until(500);
+    await site.stop("disks", false);
+    await write(site, 530, 97);
+    await site.until(800);
+    expect(site.messages.length).toBe(pages);
+  },
+);

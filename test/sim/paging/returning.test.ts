@@ -105,12 +105,12 @@ describe.each(Object.entries(RECEIVERS))(
     const to = name === "a webhook" ? "hook" : "anna";
     const once = [`${to}: firing`, `${to}: resolved`];
 
-    test("is sent once if only the offline member knows it", async () => {
+    test("an incident that only an offline member knows is sent once", async () => {
       using site = await impaired("cut", receiver);
       expect(await afterIncident(site, 45)).toEqual(once);
     });
 
-    test("is not sent again if the other member has sent it", async () => {
+    test("a returning member does not repeat an incident that its peer has sent", async () => {
       using site = await impaired("cut", receiver);
       expect(await afterIncident(site, 45, site.sim.members)).toEqual(once);
     });
@@ -118,7 +118,7 @@ describe.each(Object.entries(RECEIVERS))(
 );
 
 test.each(["a webhook", "a grouped rota"])(
-  "%s does not get an offline member's incident that is shorter than group_wait",
+  "an offline member's incident is not sent if it is shorter than group_wait (to %s)",
   async (name) => {
     using site = await impaired("cut", RECEIVERS[name], "30s");
     expect(await afterIncident(site, 20)).toEqual([]);

@@ -155,7 +155,7 @@ test.each(
     3,
   ),
 )(
-  "a deadman with an interval of %i s pages nobody if the member returns %i s later",
+  "a deadman pages nobody when an offline member returns (interval: %i s, return offset: %i s)",
   async (interval, second) => {
     using site = await siteWith(2, true, interval);
     await feed(site, 240);

@@ -57,7 +57,7 @@ describe.each([
     ],
     ["pauses during the incident", [range(5, 15), ...PAUSE, range(15, 60)]],
     ["lacks the start and the end of the incident", [range(14, 18), ...PAUSE, range(25, 60)]],
-  ])("repeats no incident if the backlog %s", (_name, batches) => {
+  ])("a backlog repeats no incident (the backlog %s)", (_name, batches) => {
     expect(received(script, [restart(0, 30), ...faults], batches)).toEqual([
       "CRITICAL 10",
       "OK 20",
@@ -75,7 +75,7 @@ test("a backlog repeats no incident after the other member has failed", () => {
 test.each([
   ["a threshold", THRESHOLD],
   ["stateCount", COUNTED],
-])("%s reports an incident that only the backlog has", (_name, script) => {
+])("an incident that appears only in a backlog is reported (rule: %s)", (_name, script) => {
   const down = { ...restart(0, 6), forMs: 24_000 };
   expect(received(script, [down], [range(5, 60)])).toEqual(["CRITICAL 10", "OK 20"]);
 });

@@ -79,7 +79,7 @@ describe("task state", () => {
     },
   );
 
-  test("a member that never caught up does not overwrite the state of a peer that briefly pauses", () => {
+  test("a member with outdated state does not overwrite the state of a briefly paused peer", () => {
     const faults = [fault("kill", 1, 5, 30), fault("pause", 0, 30.2, 34)];
     expect(received(played(LASTING, { valueAt: badBetween(8, 60), faults }))).toEqual([
       "CRITICAL 18",
@@ -88,7 +88,7 @@ describe("task state", () => {
   });
 
   test.each(repeats([0, 1, 2]))(
-    "a task that moves during a partition of member %i resolves nothing",
+    "a task that moves during a network partition resolves no alert (member %i cut off)",
     (member) => {
       const more = {
         members: 3,
@@ -126,7 +126,7 @@ describe("task state", () => {
     expect(received(play.runUntil(75))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test("a restarted member continues the window of peers that each keep losing different points", () => {
+  test("a restarted member copies a peer's window even if every peer has lost some points", () => {
     const plan = planOf(
       `${STREAM}|window().period(1h).every(7s)|count('v')|alert().crit(lambda: "count" >= 40)`,
       {
@@ -140,12 +140,12 @@ describe("task state", () => {
     expect(received(play.runUntil(60))).toEqual(["CRITICAL 42"]);
   });
 
-  test("a new member continues the window of a member that then fails", () => {
+  test("a new member keeps the window that it copied from a peer after that peer fails", () => {
     const faults = [fault("join", 1, 5, 20), fault("kill", 0, 45, 99)];
     expect(received(played(HOUR, { faults }))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test("the first member to join recovers a point that its donor received only after the state transfer", () => {
+  test("a new member counts a point that reached its peer only after the state was copied", () => {
     const faults = [fault("join", 1, 5, 20), fault("kill", 0, 60, 99)];
     const gets = (_member, host, second) => host !== "a" || second < 19 || second >= 30;
     const play = new Play(planOf(HOUR, { faults, gets })).runUntil(20.4);
@@ -155,7 +155,7 @@ describe("task state", () => {
     expect(received(play.runUntil(75))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test("the first member to join counts a point only once if its donor received it before the join", () => {
+  test("a new member does not double-count a point that is already in the copied state", () => {
     const faults = [fault("join", 1, 5, 20), fault("kill", 0, 60, 99)];
     const gets = (_member, host, second) => host !== "a" || second < 19 || second >= 30;
     const play = new Play(planOf(HOUR, { faults, gets }));
@@ -165,7 +165,7 @@ describe("task state", () => {
     expect(received(play.runUntil(75))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
-  test("a later transfer keeps the points of a series that the donor has not logged yet", () => {
+  test("copying state again keeps the points that the peer has not received yet", () => {
     const faults = [
       fault("join", 1, 5, 20),
       fault("lost write", 1, 25, 26),
@@ -203,7 +203,7 @@ describe("task state", () => {
     expect(received(play, "c")).toEqual(["CRITICAL 73", "OK 74"]);
   });
 
-  test("a member whose task state cannot be copied is overruled by its peer, and reports why", () => {
+  test("a member that cannot copy a task's state defers to its peer, and reports why", () => {
     const script = LASTING.replace("|stateDuration", "|httpPost('http://localhost')|stateDuration");
     const play = played(script, { valueAt: badBetween(8, 60), faults: [fault("kill", 1, 5, 30)] });
     expect(received(play)).toEqual(["CRITICAL 18", "OK 60"]);
@@ -222,7 +222,7 @@ describe("task state", () => {
 
 describe("the cluster's level", () => {
   test.each(repeats([0, 1]))(
-    "restarted member %i does not skip a level that a lagging peer has yet to report",
+    "a restarted member does not skip a level that a lagging peer has yet to report (member %i)",
     (member) => {
       const plan = planOf(THRESHOLD, {
         seconds: 22,
@@ -251,7 +251,7 @@ describe("the cluster's level", () => {
   });
 
   test.each(repeats(["restart", "unplug", "no data", "pause"]))(
-    "a change is not repeated after: %s",
+    "a level change is not repeated after a member's outage (%s)",
     (kind) => {
       const more = { valueAt: badBetween(20, 99), faults: [fault(kind, 1, 10, 40)] };
       expect(received(played(THRESHOLD, more))).toEqual(["CRITICAL 20"]);
@@ -304,14 +304,14 @@ describe("the cost of catching up", () => {
 
 describe("deadman", () => {
   test.each(repeats(["unplug", "no data", "pause"]))(
-    "no healthy host is reported after: %s",
+    "a deadman reports no healthy host after a member's outage (%s)",
     (kind) => {
       expect(played(DEADMAN, { faults: [fault(kind, 1, 10, 50)] }).histories().size).toBe(0);
     },
   );
 
   test.each(repeats(["kill", "power off"]))(
-    "a lone survivor reports hosts that fail with its peer: %s",
+    "the last surviving member reports hosts that fail together with its peer (%s)",
     (kind) => {
       const valueAt = (_host, second) => (second < 20 ? 0 : undefined);
       const play = new Play(planOf(DEADMAN, { valueAt, faults: [fault(kind, 0, 20, 99)] }));
@@ -368,7 +368,7 @@ test("only the member that stops getting data reports a silent input, until data
 });
 
 test.each(["restart", "kill"].flatMap((kind) => [1, 2].map((seed) => [kind, seed])))(
-  "a group's message is complete and on time after a %s changes its sender, seed %i",
+  "a group's message is complete and on time after its sender changes (%s, seed %i)",
   (kind, seed) => {
     const play = played(THRESHOLD, {
       seed,
@@ -416,7 +416,7 @@ describe("the wait for other members", () => {
     expect(raise(COUNTED, [0, 1, 2]).delayMs()).toBeLessThan(20);
   });
 
-  test("a frozen member delays the event by two seconds, and the write not at all", () => {
+  test("a frozen peer delays an event by two seconds, but does not delay the write", () => {
     const { play, writes } = raise(COUNTED, [0, 1], [fault("pause", 2, 20.4, 99)]);
     const levelAt = (second) =>
       play.runUntil(second).server(0).alerts.nodes.lastState("t", "a")?.level;
@@ -426,7 +426,7 @@ describe("the wait for other members", () => {
   });
 
   test.each(repeats(["kill", "power off", "restart"]))(
-    "an event that is waiting for other members survives: %s",
+    "an event that is waiting for other members survives its member's outage (%s)",
     (kind) => {
       const { play, writes } = raise(COUNTED, [0], [fault(kind, 0, 20.7, 25)]);
       expect(received(play.runUntil(20.69))).toEqual([]);
@@ -481,7 +481,7 @@ describe("senders that retry and drop", () => {
     ["a task with state", 0.1, `${THRESHOLD}.critReset(lambda: "v" < 1)`],
     ["a task with state", 3, `${THRESHOLD}.critReset(lambda: "v" < 1)`],
   ])(
-    "%s reports each value that overwrites the same timestamp, written %d s apart",
+    "each overwrite of the same timestamp is reported (rule: %s, writes %d s apart)",
     (_name, step, script) => {
       const valueAt = (_host, second) => (second < 4 ? 0 : undefined);
       const play = new Play(planOf(script, { members: 3, valueAt }));
@@ -501,7 +501,7 @@ describe("senders that retry and drop", () => {
   });
 
   test.each(repeats([0, 1]))(
-    "members agree on a window's phase if only member %i got the first point",
+    "members agree on a window's boundaries even if only one got the first point (member %i)",
     (early) => {
       const script = `${STREAM}|window().period(4s).every(4s)|min('v').as('v')${THRESHOLDS}`;
       const valueAt = (host, second) =>
@@ -513,7 +513,7 @@ describe("senders that retry and drop", () => {
   );
 });
 
-test("a query that was due before another member's does not resolve that member's alert", () => {
+test("the result of an older query does not resolve a peer's newer alert", () => {
   const script = `batch|query('SELECT mean(v) AS v FROM "db"."rp".m').period(20s).every(5s).align().groupBy('host')${THRESHOLDS}`;
   const play = played(script, {
     valueAt: badBetween(30, 50),
@@ -524,7 +524,7 @@ test("a query that was due before another member's does not resolve that member'
 });
 
 test.each(repeats([20.57, 20.6, 20.7]))(
-  "a member that has missed a point and stops at second %d does not resolve the alert",
+  "a member that has missed a point does not resolve the alert when it stops (at second %d)",
   (stop) => {
     const window = "|window().period(4s).every(2s).align()|sum('v').as('v')";
     const play = played(`${STREAM}${window}|alert().crit(lambda: "v" > 7)`, {

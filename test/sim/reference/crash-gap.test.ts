@@ -55,6 +55,6 @@ test.each([
   ["a clean restart", 1, "restart", [0]],
   ["a clean restart of all members", 2, "restart", [0, 1]],
   ["the crash of a member whose peer has the points", 2, "kill", [1]],
-])("%s is not reported", (_name, members, kind, failing) => {
+])("no lost state is reported when none was lost (%s)", (_name, members, kind, failing) => {
   expect(warningsOf(members, kind, failing)).toEqual([]);
 });

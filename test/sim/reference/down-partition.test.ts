@@ -70,10 +70,13 @@ describe.each([
       ["that is cut off", during(42, 58), outage(25, 75, "unplug")],
       ["twice", (second) => during(32, 41)(second) || during(53, 62)(second), outage(28, 70)],
     ]),
-  )("if its host temporarily writes to a partition %s", (_name, isAway, faults) => {
-    const { sent } = run(planOf(script, isAway, faults, highUntil(105)));
-    expect(sent).toEqual([`CRITICAL ${firesAt}`, `OK ${resolvesAt}`]);
-  });
+  )(
+    "an alert fires and resolves on time while its host briefly writes to another partition (one %s)",
+    (_name, isAway, faults) => {
+      const { sent } = run(planOf(script, isAway, faults, highUntil(105)));
+      expect(sent).toEqual([`CRITICAL ${firesAt}`, `OK ${resolvesAt}`]);
+    },
+  );
 });
 
 test.each(repeats(seeds(2, 12), 0))(
@@ -136,14 +139,14 @@ describe("a restart of the host's member and a removal resolve nothing, and the 
     expect(warnings).toMatchObject([{ task: "rule", example: "a" }]);
   });
 
-  test("if the host returns during the restart", () => {
+  test("no alert resolves if a host returns while its member restarts", () => {
     const faults = [...outage(25, 34, "remove"), restart(50, 54)];
     const { sent, warnings } = run(planOf(SUM, during(42, 52), faults, highUntil(105)));
     expect(sent).toEqual(["CRITICAL 10", "OK 110"]);
     expect(warnings).toMatchObject([{ task: "rule", example: "a" }]);
   });
 
-  test("if the member is down during the whole outage", () => {
+  test("no alert resolves if a host's member is down for the whole outage", () => {
     const faults = [restart(30, 54), ...outage(35, 44, "remove")];
     const plan = planOf(SUM, undefined, faults, highUntil(105), {
       members: 3,

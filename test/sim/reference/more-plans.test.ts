@@ -29,11 +29,11 @@ test.each(seeds(1, 100))(
   },
 );
 
-test("a member that copies state does not overrule the donor's pending events", () => {
+test("a member that copies a peer's state does not overrule that peer's pending events", () => {
   expect(differences(randomPlan(35, 3))).toEqual([]);
 });
 
-test("copying one task's state does not hide that other tasks on the same input have lost points", () => {
+test("lost points are still detected for other tasks after one task's state is copied", () => {
   expect(differences(randomPlan(105, 3))).toEqual([]);
 });
 
@@ -67,7 +67,7 @@ test.each([
   ["overwrites", 160, 2],
   ["overwrites", 230, 2],
 ])(
-  "an event waits for a peer's earlier event that is older than the topic's state: %s %i",
+  "an event waits for a peer's earlier event, even one older than the topic's state (%s, seed %i)",
   (name, seed, members) => {
     expect(differences(ORDER_PLANS[name](seed, members))).toEqual([]);
   },
@@ -91,7 +91,7 @@ test.each([11, 13, 23])(
   },
 );
 
-test("a task that found no state to copy at its start does not copy a less complete one later", () => {
+test("a running task does not replace its state with a peer's less complete state", () => {
   expect(differences(backlogPlan(302, 2))).toEqual([]);
 });
 

@@ -125,7 +125,7 @@ test("a host that returns from a partition that has just failed is not evaluated
   expect(sent(plan, "average")).toEqual(["CRITICAL 13"]);
 });
 
-test("a member that was down when a host left takes the newer state when the host returns", () => {
+test("a restarted member uses the newer state of a host that moved away and back", () => {
   const faults = [{ kind: "restart", member: 0, atMs: 9_000, forMs: 15_000 }] as const;
   const plan = planOf({ average: AVERAGE }, visits(10, 25), { faults, valueAt: risesAt(10) });
   // The average starts empty in the right partition, so it needs five points.
@@ -221,7 +221,7 @@ test("state from a release that builds different nodes is ignored, with a warnin
   expect(play.histories().get("count a")).toMatchObject([{ tick: EPOCH_MS / 1_000 + 34 }]);
 });
 
-test("a member that has missed the points since a move does not resolve an alert with the old state", () => {
+test("a member with outdated state does not resolve the alert of a host that has moved", () => {
   const plan = lateMemberPlan(AVERAGE, { valueAt: risesAt(20) });
   expect(levels(plan, "script")).toEqual(["CRITICAL"]);
 });
@@ -229,16 +229,21 @@ test("a member that has missed the points since a move does not resolve an alert
 test.each([
   ["no recovery", 0, []],
   ["the page for its next point", 9, ["CRITICAL"]],
-])("a host that its old partition considered missing gets %s", (_, value, expected) => {
-  const faults = [
-    { kind: "restart", member: 3, atMs: 7_000, forMs: 18_000 },
-    { kind: "kill", member: 1, atMs: 24_000, forMs: 90_000 },
-  ] as const;
-  const valueAt = (host, second) => (host === "a" && second >= 24 ? value : 0);
-  const gets = (member, host, second) => member % 2 === (host === "a" && second >= 10 ? 1 : 0);
-  const plan = planOf({ missing: MISSING }, undefined, { faults, gets, valueAt, seconds: 45 }, 2);
-  expect(levels(plan, "missing").filter((level, i, all) => level !== all[i - 1])).toEqual(expected);
-});
+])(
+  "a host that was reported missing after a move causes only the right notifications (%s)",
+  (_, value, expected) => {
+    const faults = [
+      { kind: "restart", member: 3, atMs: 7_000, forMs: 18_000 },
+      { kind: "kill", member: 1, atMs: 24_000, forMs: 90_000 },
+    ] as const;
+    const valueAt = (host, second) => (host === "a" && second >= 24 ? value : 0);
+    const gets = (member, host, second) => member % 2 === (host === "a" && second >= 10 ? 1 : 0);
+    const plan = planOf({ missing: MISSING }, undefined, { faults, gets, valueAt, seconds: 45 }, 2);
+    expect(levels(plan, "missing").filter((level, i, all) => level !== all[i - 1])).toEqual(
+      expected,
+    );
+  },
+);
 
 test("a host that moves during a network cut is not evaluated with its old values later", () => {
   const faults = [{ kind: "partition", member: 0, atMs: 5_000, forMs: 10_000 }] as const;
@@ -274,7 +279,7 @@ test("a member that gets no points does not report the hosts that its peer gets"
 const doubledOf = (play: Play, second: number) =>
   [0, 1].map((member) => play.runUntil(second).server(member).tasks.agreement.senders.doubled);
 
-test("a host that writes to two partitions is reported for as long as it does so, and causes no false alert", () => {
+test("a host that writes to two partitions is reported, and causes no false alert", () => {
   const mean = `${STREAM}|window().period(8s).every(8s)|mean('v').as('v')|alert().crit(lambda: "v" > 1.2)`;
   const valueAt = (_host, second) => 2 * (Math.floor((second + 4) / 8) % 2);
   const homeAt = (second) => (second < 4 || second > 70 ? LEFT : BOTH);

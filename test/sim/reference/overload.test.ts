@@ -28,7 +28,7 @@ function received(play, host = "a") {
 }
 
 test.each(repeats([0, 1]))(
-  "member %i checks an event with its peer even if it stalls after raising the event",
+  "a member checks an event with its peer even after a stall (member %i)",
   (member) => {
     const script = `${STREAM}|stateCount(lambda: "v" > 0)|alert().crit(lambda: "state_count" >= 2)`;
     const valueAt = (host, second) => (host === "a" && [10, 12].includes(second) ? 2 : 0);
@@ -42,7 +42,7 @@ test.each(repeats([0, 1]))(
 );
 
 test.each(repeats([0, 1]))(
-  "member %i waits for a stalled peer once it knows that it lacks data",
+  "a member that knows it lacks data waits for a stalled peer (member %i)",
   (member) => {
     const script = `${STREAM}|stateCount(lambda: "v" > 0)|alert().crit(lambda: "state_count" >= 3)`;
     const valueAt = (host, second) => (host === "a" && [10, 12, 13].includes(second) ? 2 : 0);
@@ -61,7 +61,7 @@ test("a slow first query does not resolve the alert of a later one", () => {
 });
 
 test.each(repeats([36, 42, 60]))(
-  "a member that misses another host's points does not delay an alert on count() > %i",
+  "a member that misses another host's points does not delay an alert (count() > %i)",
   (count) => {
     const script = `${STREAM}|alert().crit(lambda: count() > ${count} AND "host" == 'b')`;
     const alone = playOf(script, { members: 1 }).runUntil(60);
@@ -90,13 +90,13 @@ function stalls(members, from, to) {
 }
 
 describe.each(repeats([1, 3]))("deadman on %i members", (members) => {
-  test("reports no host whose points waited during a pause", () => {
+  test("a deadman reports no host whose points waited during a pause", () => {
     const faults = Array.from({ length: members }, (_, member) => fault("pause", member, 10, 22));
     const play = playOf(DEADMAN, { members, faults, isBuffered: () => true });
     expect(play.runUntil(60).histories().size).toBe(0);
   });
 
-  test("reports only the host that fails during a pause", () => {
+  test("a deadman reports only the host that fails during a pause", () => {
     const faults = Array.from({ length: members }, (_, member) => fault("pause", member, 10, 22));
     const valueAt = (host, second) => (host === "a" && second > 15 ? undefined : 0);
     const play = playOf(DEADMAN, { members, faults, valueAt, isBuffered: () => true }).runUntil(60);
@@ -104,7 +104,7 @@ describe.each(repeats([1, 3]))("deadman on %i members", (members) => {
     expect(received(play, "b")).toEqual([]);
   });
 
-  test("fires although the overload does not end", () => {
+  test("a deadman fires even during a lasting overload", () => {
     const valueAt = (_host, second) => (second > 8 ? undefined : 0);
     const play = playOf(DEADMAN, { members, faults: stalls(members, 10, 150), valueAt });
     expect(received(play.runUntil(140))).toEqual([expect.stringMatching(/^CRITICAL/)]);

@@ -50,11 +50,11 @@ describe.each([
   test.each([
     ["a late point", "+10 -20 +15 -15 +15 -30"],
     ["a late point that no other follows", "+10 -20 +15 -15 +15 -15"],
-  ])("sends each level once when %s is overwritten", (_, points) => {
+  ])("a task sends each level once when a point is overwritten (%s)", (_, points) => {
     expect(play(script, points)).toEqual(expected);
   });
 
-  test("sends each level once when only one member gets the overwrites", () => {
+  test("a task sends each level once when only one member gets the overwrites", () => {
     expect(play(script, "+30 -30 +30 -30 +30 -30", { targets: 1 })).toEqual(expected);
   });
 });

@@ -58,7 +58,7 @@ const statusOf = (play: Play, member: number) =>
 test.each([
   ["with", {}],
   ["without", { partitionOf: undefined, taskRedundancy: undefined }],
-])("the status counts a moved host once, at its new level, %s declared partitions", (_, keys) => {
+])("the status counts a moved host once, at its new level (%s declared partitions)", (_, keys) => {
   const valueAt = (host, second) => (host === "b" || (host === "d" && second < 48) ? 2 : 0);
   const play = new Play({ ...calmPlan({ high: STREAM + THRESHOLDS }, valueAt), ...keys });
   const { counts, examples } = statusOf(play.runUntil(55), 0);
@@ -66,7 +66,7 @@ test.each([
   expect(examples.map(({ id, state }) => [id, state])).toEqual([["b", "firing"]]);
 });
 
-test("with partitions, stream tasks run on every member, queries keep their redundancy, and totals across hosts are rejected", () => {
+test("declared partitions make stream tasks run on every member, and rule out totals across hosts", () => {
   const query = `batch|query('SELECT last(v) AS v FROM "db"."rp".m').period(1m).every(5s)${THRESHOLDS}`;
   const play = new Play(calmPlan({ high: STREAM + THRESHOLDS, query }, () => 0)).runUntil(5);
   const { clusterTasks } = play.server(0).tasks;

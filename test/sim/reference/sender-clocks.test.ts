@@ -78,7 +78,7 @@ describe.each([
   ["without state", STATELESS],
   ["with state", STATEFUL],
 ])("a task %s", (_, script) => {
-  test("sends an older recovery although one member has not got the alert's state", () => {
+  test("a task sends a recovery with an older timestamp, even if one member lacks the alert's state", () => {
     const fleet = new Fleet(script, 2).write("+3600 -3610").restart([0, 1, 2]);
     // The recovery comes just after the alert was sent, and before the members sync their topics.
     expect(fleet.write("+2").wait(15).write("-3").histories()).toEqual(["+-+-"]);
@@ -87,12 +87,12 @@ describe.each([
   test.each([
     ["one member", [1]],
     ["two members", [0, 2]],
-  ])("sends older events after a restart of %s", (_, members) => {
+  ])("a task sends events with older timestamps after a restart (%s)", (_, members) => {
     const fleet = new Fleet(script).write("+3600 -3610").restart(members);
     expect(fleet.write("+2").wait(20).write("-3").histories()).toEqual(["+-+-"]);
   });
 
-  test("sends the last of several older events that might have been redelivered", () => {
+  test("a task sends the last of several old events that may be redeliveries", () => {
     const fleet = new Fleet(script).write("+3600 -3610").restart([0, 1, 2]);
     expect(fleet.write("+2 -3 +4").histories()).toEqual(["+-+"]);
   });
@@ -102,19 +102,19 @@ describe.each([
     ["a restart of one member", [[1]]],
     ["a rolling restart", [[0], [1], [2]]],
     ["a restart of all members", [[0, 1, 2]]],
-  ])("sends every incident after a clock was set back, with %s", (_, groups) => {
+  ])("a task sends every incident after a sender's clock was set back (%s)", (_, groups) => {
     const fleet = new Fleet(script).stream(150, "-+-").stream(0, "-");
     fleet.restart(...groups).stream(40, "+-+-+-+-");
     expect(fleet.histories()).toEqual(["+-".repeat(5)]);
   });
 
-  test("resolves an alert that only one member has raised after a clock was set back", () => {
+  test("an alert that one member raised after a sender's clock was set back still resolves", () => {
     const fleet = new Fleet(script).write("+3600 -3601 -1 -2 -3").write("+4", [0]).wait(10);
     fleet.write(Array.from({ length: 20 }, (_, i) => `-${15 + i}`).join(" "), [1, 2]);
     expect(fleet.histories()).toEqual(["+-+-"]);
   });
 
-  test("resolves an alert that only one member has raised before a clock was set back", () => {
+  test("an alert that one member raised before a sender's clock was set back still resolves", () => {
     const fleet = new Fleet(script).write("-3600 -3601").write("+3602", [0]).wait(10);
     fleet.write(Array.from({ length: 20 }, (_, i) => `-${15 + i}`).join(" "), [1, 2]);
     expect(fleet.histories()).toEqual(["+-"]);
@@ -124,7 +124,7 @@ describe.each([
   test.each([
     ["one member is no owner", 2, []],
     ["one member has restarted", 3, [[1]]],
-  ])("resolves an incident that is written twice when %s", (_, redundancy, groups) => {
+  ])("an incident that is written twice still resolves (%s)", (_, redundancy, groups) => {
     const fleet = new Fleet(script, redundancy).write("+10 -20").restart(...groups);
     for (const history of fleet.write("+10 -20").histories())
       expect(history).toMatch(/^(\+-){1,2}$/);

@@ -104,7 +104,7 @@ test.each(Object.keys(TROUBLES))(
   },
 );
 
-test("a member that takes over from both owners continues their delay", () => {
+test("an escalation stays on schedule when a third member takes over from both owners", () => {
   const cluster = formed(1);
   const began = raise(cluster, 3);
   cluster.run(2 * MINUTE);

@@ -61,7 +61,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(arrived).toEqual(raised.slice(-1));
   });
 
-  test("an alert that flaps during retries is sent with its current level, or with every change since all owners failed", () => {
+  test("an alert that flaps during retries ends at its current level at the receiver", () => {
     const { raised, arrived } = flap(seed, 140, 0);
     // The next event replaces one that was raised during the backoff, if it comes before the retry.
     const starts = [-1, ALL_FAILED_AFTER_SECONDS, ALL_FAILED_AFTER_SECONDS + 1];
@@ -69,7 +69,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
   });
 });
 
-test("owners that have superseded different events send only the newest one after all of them have failed", () => {
+test("only the newest event is sent after all owners have failed to send a flapping alert", () => {
   // With this seed an event comes when the pause is over at the first owner alone.
   const { raised, arrived } = flap(24, 180, 600_000);
   expect(arrived).toEqual(raised.slice(-1));

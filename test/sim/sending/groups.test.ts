@@ -76,7 +76,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     ["stopped", (cluster: AlertCluster, member: SimMember) => cluster.stop(member)],
     ["cut off", (cluster: AlertCluster, member: SimMember) => cluster.cut([member])],
   ])(
-    "if the member that collects a group is %s, the next owner sends all of its events promptly and once",
+    "the next owner sends a waiting group promptly and once (the first owner is %s)",
     (_, away) => {
       const cluster = formed(seed);
       storm(cluster);

@@ -45,7 +45,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     ["alerts", 3],
     ["recoveries", 0],
   ] as const)(
-    "%s that were waiting for their group are sent in one digest after a power cut",
+    "events that were waiting for their group are sent in one digest after a power cut (%s)",
     (_, level) => {
       const cluster = formed(seed, { group: { wait: "10s", interval: "10s", max: 50 } });
       if (level === 0) {

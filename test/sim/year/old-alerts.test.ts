@@ -23,7 +23,7 @@ test.each([
   ["3 hours", 2, 3 * HOUR_MS],
   ["70 days", 2, 70 * DAY_MS],
 ])(
-  "an alert that begins %s after an acknowledged one results in %d incidents in every view",
+  "a new alert joins an acknowledged incident only if it begins soon enough (%s later: %d incidents)",
   async (_, count, ms) => {
     using team = await open();
     await failAfter(team, ms);
@@ -114,7 +114,7 @@ test.each([
   ["1m", true],
   ["1h", false],
 ])(
-  "after an acknowledgement for %s, the incident and its recovery say that the acknowledgement ended: %p",
+  "an incident and its recovery say whether the acknowledgement expired (duration: %s, expired: %p)",
   async (duration, hasEnded) => {
     using team = await open();
     await team.setDisks(["a"], 97);

@@ -63,15 +63,18 @@ test.each([
   ["a program with an outlasted delay", ["people", "delayed"], { ...PROGRAM, ...after(60) }],
   ["a handler with a longer delay", ["people"], after(61)],
   ["a handler that publishes to another topic", AUDIENCES, { passesTo: ["other"] }],
-])("%s gets ordinary events, and catch-up events for the audiences %j", (_, expected, handler) => {
-  const continued = { sinceMs: 0, lastedMs: 60_000 };
-  const gets = (caughtUpFor) =>
-    !isForOthers(contextOf(), { ...EVENT, caughtUpFor, continued }, handlerOf(handler));
-  expect(AUDIENCES.filter(gets)).toEqual(expected);
-  expect(gets(undefined)).toBe(true);
-});
+])(
+  "a handler gets only the catch-up events that are meant for it (%s: %j)",
+  (_, expected, handler) => {
+    const continued = { sinceMs: 0, lastedMs: 60_000 };
+    const gets = (caughtUpFor) =>
+      !isForOthers(contextOf(), { ...EVENT, caughtUpFor, continued }, handlerOf(handler));
+    expect(AUDIENCES.filter(gets)).toEqual(expected);
+    expect(gets(undefined)).toBe(true);
+  },
+);
 
-test("a catch-up recovery of a known incident reaches only handlers that are escalating it", () => {
+test("a catch-up recovery reaches only the handlers that are escalating its incident", () => {
   const event = { ...EVENT, level: OK, caughtUpFor: "delayed" };
   const gets = (record) => !isForOthers(contextOf(), event, handlerOf({ record, ...after(1) }));
   expect([undefined, {}, { escalation: {} }].map(gets)).toEqual([false, false, true]);
@@ -85,10 +88,13 @@ test.each([
   ["the recovery of a silenced alert", true, OK, 0, {}],
   ["the recovery of an alert that was silenced later", false, OK, 30_000, after(30)],
   ["the recovery of an alert that the handler has", false, OK, 0, { record: { latest: EVENT } }],
-])("during catch-up, %s is withheld: %p", (_, expected, level, silencedFromMs, handler) => {
-  const event = { ...EVENT, level, caughtUpFor: "people", past: PAST };
-  expect(isForOthers(contextOf(silencedFromMs), event, handlerOf(handler))).toBe(expected);
-});
+])(
+  "a catch-up event is withheld from a handler that would not have got it on time (%s: %p)",
+  (_, expected, level, silencedFromMs, handler) => {
+    const event = { ...EVENT, level, caughtUpFor: "people", past: PAST };
+    expect(isForOthers(contextOf(silencedFromMs), event, handlerOf(handler))).toBe(expected);
+  },
+);
 
 const firingsOf = (...levels) =>
   levels.map((level) => ({ event: { level }, whole: { period: PAST, seenMs: 0 } }));
@@ -98,18 +104,21 @@ test.each([
   ["group_wait", groupWait(20), 20],
   ["the route's group_wait", groupWait(99, { routeGroupOf: () => ({ waitMs: 10_000 }) }), 10],
   ["both delays", { ...after(30), ...groupWait(20) }, 50],
-])("a late alert that has outlasted %s becomes a summary", (_, handler, seconds) => {
-  const record = recordOf(handler, { escalation: { sinceMs: 100_000 } });
-  expect(summarizeLate(contextOf(), record, firingsOf(WARNING, CRITICAL))).toBe(true);
-  expect(record.event).toEqual({
-    ...EVENT,
-    caughtUpFor: "people",
-    isOverdue: true,
-    lastedMs: 60_000,
-    past: { ...PAST, fromMs: seconds * 1_000 },
-  });
-  expect(record.escalation.sinceMs).toBe(handler.escalation ? 70_000 : 100_000);
-});
+])(
+  "a late alert becomes a summary once it has outlasted the handler's wait (%s)",
+  (_, handler, seconds) => {
+    const record = recordOf(handler, { escalation: { sinceMs: 100_000 } });
+    expect(summarizeLate(contextOf(), record, firingsOf(WARNING, CRITICAL))).toBe(true);
+    expect(record.event).toEqual({
+      ...EVENT,
+      caughtUpFor: "people",
+      isOverdue: true,
+      lastedMs: 60_000,
+      past: { ...PAST, fromMs: seconds * 1_000 },
+    });
+    expect(record.escalation.sinceMs).toBe(handler.escalation ? 70_000 : 100_000);
+  },
+);
 
 test.each([
   ["its handler was deleted", undefined, {}],
@@ -129,7 +138,7 @@ test.each([
   ["refresh", undefined],
   [undefined, undefined],
 ])(
-  "when the topic's state shows a recovery, an unsent %p event gets the duration %p",
+  "an unsent raised event gets its duration from the recovery in the topic's state (kind: %p, duration: %p)",
   (kind, lastedMs) => {
     const record = recordOf(after(30), { event: kind && { ...EVENT, kind, isOverdue: true } });
     expect(sendsBefore(contextOf(), record, { time: { ms: 60_000 } })).toBe(false);

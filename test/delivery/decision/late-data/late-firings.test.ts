@@ -202,10 +202,13 @@ test.each([
       ["-", 50],
     ],
   ],
-])("an alert that %s has the late firings %p", (_, expected, events) => {
-  const { track } = start();
-  expect(textOf(events.flatMap((args) => track(...args)))).toBe(expected);
-});
+])(
+  "only an alert that arrived late is recorded as a late firing (the alert %s: %p)",
+  (_, expected, events) => {
+    const { track } = start();
+    expect(textOf(events.flatMap((args) => track(...args)))).toBe(expected);
+  },
+);
 
 test.each([
   [1_000, 4_000, 3_000],
@@ -213,7 +216,7 @@ test.each([
   [1_000, undefined, 7_000],
   [1_000, 41_000, undefined],
 ])(
-  "an alert whose events were raised at %p and %p ms, and received 7 seconds apart, counts as observed for %p ms",
+  "a late alert counts as observed for the time between its events (raised at %p and %p ms: %p ms)",
   (fromMs, toMs, seenMs) => {
     const { clock, track } = start();
     track("C", 10, { raisedAt: fromMs && fromMs * STAMPS_PER_MS });
@@ -223,7 +226,7 @@ test.each([
   },
 );
 
-test("nothing is stored for an unchanged level, or for a timely alert that no data point has resolved", () => {
+test("timely alerts and unchanged levels add nothing to the store of late firings", () => {
   const { clock, rows, track } = start();
   track("C", 10, { id: "late" });
   const before = [...rows];
@@ -262,7 +265,7 @@ test.each([
   [{ recoverable: false }, ""],
   [{ windowEndMs: 49_000 }, ""],
 ])(
-  "an event with %j whose recovery is known only from the topic's state has the late firings %p",
+  "a recovery in the topic's state completes the record of a late firing (event: %j, recorded: %p)",
   (more, expected) => {
     const { context, track } = start();
     track("I", 10);
@@ -281,7 +284,7 @@ test.each([
   [100, 70, false],
   [100, 69, true],
 ])(
-  "an alert that lasted %i s and was observed for %i s is due at a receiver with a 60 s delay: %p",
+  "a late alert is due if it outlasted the receiver's delay (lasted %i s, observed for %i s: %p)",
   (lasted, seen, expected) => {
     const durations = {
       period: { fromMs: 5_000, toMs: 5_000 + lasted * 1_000 },
@@ -304,7 +307,7 @@ test.each([
   ["has it firing again", event("C", 400), ""],
   ["has resolved only an earlier incident", event("-", 5), "C 10-50"],
 ])(
-  "a buffered incident counts as late only if the cluster has not seen it: the cluster %s",
+  "a buffered incident counts as late only if it is new to the cluster (the cluster %s)",
   (_, state, expected) => {
     const { track } = start(state);
     track("C", 10);

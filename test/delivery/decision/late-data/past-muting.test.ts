@@ -33,7 +33,7 @@ test("an incident counts as muted only if silences and time intervals cover each
   );
 });
 
-test("the period checked for muting starts after the delay, or at the start of an earlier unsent incident", () => {
+test("the check for past muting skips the handler's delay, and includes earlier unsent incidents", () => {
   const period = { fromMs: 10, toMs: 20 };
   const periods = [
     afterDelay(period, 3),

@@ -84,7 +84,7 @@ function storm(group: object, answer?: () => Outcome) {
 }
 
 describe("a group", () => {
-  test("is sent in one message after its wait, highest level first, and all of its events are finished", async () => {
+  test("a group is sent in one message after its wait, highest level first, and all of its events are finished", async () => {
     const { fake, named, ownership, pass, raise, service } = storm({ wait: "30s" });
     raise("a", WARNING);
     await pass(20);
@@ -109,7 +109,7 @@ describe("a group", () => {
     );
   });
 
-  test("is sent again an interval after the last message, with the current state", async () => {
+  test("a group is sent again an interval after the last message, with the current state", async () => {
     const { fake, named, pass, raise } = storm({ wait: "10s", interval: "5m" });
     raise("a", CRITICAL);
     raise("b", CRITICAL);
@@ -129,7 +129,7 @@ describe("a group", () => {
     expect(fake.sent[2]?.event).toMatchObject({ level: OK, message: "b says 0" });
   });
 
-  test("is not sent again after a backlog of its messages was sent in quick succession", async () => {
+  test("a group is not sent again after a backlog of its messages was sent in quick succession", async () => {
     const { fake, named, pass, raise } = storm({ wait: "1s", interval: "2s" });
     raise("a", CRITICAL);
     raise("b", CRITICAL);
@@ -148,7 +148,7 @@ describe("a group", () => {
     expect(fake.sent.map(({ event }) => event.level)).toEqual([CRITICAL, CRITICAL, OK, WARNING]);
   });
 
-  test("includes the recovery of an alert that other members sent while this member was removed from the cluster", async () => {
+  test("a group includes the recovery of an alert that peers sent while this member was out of the cluster", async () => {
     const { named, ownership, pass, raise, service } = storm({ wait: "10s" });
     let told: Level = OK;
     ownership.toldLevel = () => told;
@@ -164,7 +164,7 @@ describe("a group", () => {
     expect(named()).toHaveLength(1);
   });
 
-  test("lists each alert once with its current level, and omits alerts that resolved before they were sent", async () => {
+  test("a group's message lists each alert once, and omits those that resolved before being sent", async () => {
     const { fake, named, ownership, pass, raise, service } = storm({ wait: "30s" });
     raise("flaps", CRITICAL);
     raise("blip", CRITICAL);
@@ -184,7 +184,7 @@ describe("a group", () => {
     expect(named()[1]).toEqual(["flaps"]);
   });
 
-  test("includes the recovery of an alert that was sent before a restart", async () => {
+  test("a group includes the recovery of an alert that was sent before a restart", async () => {
     const first = storm({ wait: "30s" });
     first.raise("a", CRITICAL);
     await first.pass(30);
@@ -202,7 +202,7 @@ describe("a group", () => {
     expect(named()).toEqual([["b", "a"]]);
   });
 
-  test("includes a recovery that a silence suppressed, though the alert fired and resolved again", async () => {
+  test("a group includes a recovery that a silence had suppressed", async () => {
     const { clock, named, pass, raise, service } = storm({ wait: "1s", interval: "0s" });
     raise("a", CRITICAL);
     await pass(2);
@@ -222,7 +222,7 @@ describe("a group", () => {
     expect(named()).toEqual([["a"], ["a"]]);
   });
 
-  test("of only resolved alerts notifies nobody", async () => {
+  test("a group of only resolved alerts notifies nobody", async () => {
     const { fake, ownership, pass, raise } = storm({ wait: "30s" });
     raise("a", CRITICAL);
     raise("a", OK);
@@ -231,7 +231,7 @@ describe("a group", () => {
     expect(ownership.outcomes.length).toBe(2);
   });
 
-  test("of more than `max` events is split into several messages that are sent at once", async () => {
+  test("a group of more than `max` events is split into several messages that are sent at once", async () => {
     const { named, pass, raise } = storm({ wait: "1s", max: 50 });
     const hosts = Array.from({ length: 120 }, (_, i) => `h${i}`);
     for (const host of hosts) raise(host, CRITICAL);
@@ -240,7 +240,7 @@ describe("a group", () => {
     expect(named().flat().sort()).toEqual(hosts.sort());
   });
 
-  test("is created for each value of its `by` tags", async () => {
+  test("a group is created for each value of its `by` tags", async () => {
     const { fake, named, pass, raise } = storm({ by: ["dc"], wait: "1s" });
     raise("a", CRITICAL, { dc: "eu" });
     raise("b", CRITICAL, { dc: "us" });
@@ -251,7 +251,7 @@ describe("a group", () => {
     expect(fake.sent[0]?.event.tags).toEqual({ dc: "eu" });
   });
 
-  test("is sent with the current state when a receiver is back", async () => {
+  test("a group is sent with its current state when its receiver is reachable again", async () => {
     let isOff = true;
     const { fake, named, pass, raise } = storm({ wait: "1s", interval: "10s" }, () =>
       isOff ? { kind: "retry", error: "refused" } : { kind: "sent" },
@@ -271,7 +271,7 @@ describe("a group", () => {
     expect(new Set(named().flat())).toEqual(new Set(["a", "b"]));
   });
 
-  test("uses its templates, and falls back to the default text if one fails", async () => {
+  test("a group uses its templates, and falls back to the default text if a template fails", async () => {
     const { fake, logged, pass, raise } = storm({
       wait: "1s",
       interval: "1s",
@@ -290,7 +290,7 @@ describe("a group", () => {
     expect(logged.some(({ message }) => message.includes("group template failed"))).toBe(true);
   });
 
-  test("is sent at once when its handler is removed, and uses the new wait when the handler is redefined", async () => {
+  test("a waiting group is sent at once when its handler is removed", async () => {
     const first = storm({ wait: "30s" });
     first.raise("a", CRITICAL);
     first.service.handlers.remove("t", "h1");
@@ -303,7 +303,7 @@ describe("a group", () => {
     expect(second.named()).toEqual([["a"]]);
   });
 
-  test("delays an alert that is silenced during the wait until the silence ends", async () => {
+  test("an alert that is silenced while its group waits is sent when the silence ends", async () => {
     const { clock, named, pass, raise, service } = storm({ wait: "30s", interval: "1s" });
     service.sink.recovered();
     raise("a", CRITICAL);
@@ -326,7 +326,7 @@ describe("a group", () => {
     expect(named()).toEqual([["b"], ["a"]]);
   });
 
-  test("is sent at once when this member is about to leave", async () => {
+  test("a waiting group is sent at once when this member is about to leave", async () => {
     const { named, pass, raise, service } = storm({ wait: "30s" });
     raise("a", CRITICAL);
     service.sink.leaving("leaving");
@@ -336,7 +336,7 @@ describe("a group", () => {
     expect(named().length).toBe(1);
   });
 
-  test("sends nothing that the handler no longer matches", async () => {
+  test("a group omits alerts that its handler no longer matches", async () => {
     const { fake, pass, service, ownership } = storm({ wait: "30s" });
     service.handlers.set(
       spec({ group: { wait: "30s" }, match: "changed() == TRUE AND level() >= WARNING" }),
@@ -355,7 +355,7 @@ describe("a group", () => {
     expect(fake.sent.length).toBe(1);
   });
 
-  test("includes an alert that fires again, although another owner reports an older event of that level as sent", async () => {
+  test("a group includes an alert that fires again, even if a peer has sent an older event of that level", async () => {
     const { fake, pass, service, ownership } = storm({});
     service.handlers.set(spec({ group: { wait: "10s" }, match: "changed() == TRUE" }));
     const at = (second: number) => ({ ms: second * 1000, ns: 0 });
@@ -370,7 +370,7 @@ describe("a group", () => {
     expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL]);
   });
 
-  test("keeps the level that was last sent, even if `match` uses fields", async () => {
+  test("a group remembers the level that was last sent, even if `match` uses fields", async () => {
     const { fake, pass, service, ownership } = storm({});
     service.handlers.set(spec({ group: { wait: "10s" }, match: '"used" > 90.0 OR level() == OK' }));
     const raise = (id: string, level: Level, used: number, second: number) =>

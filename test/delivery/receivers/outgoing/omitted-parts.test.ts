@@ -24,7 +24,7 @@ test("an omitted message part is reported for a day, even if later notifications
   expect(parts.problem("detail")).toBe("");
 });
 
-test("a complete test notification clears the omission, and a failed notification records none", () => {
+test("a complete test notification clears the warning about omitted message parts", () => {
   const parts = new OmittedParts(new VirtualClock({ ms: 0, ns: 0 }));
   parts.record(SENT, details("a"), false);
   parts.record(SENT, [], true);
@@ -32,21 +32,21 @@ test("a complete test notification clears the omission, and a failed notificatio
   expect(parts.problem("detail")).toBe("");
 });
 
-test("an omitted detail does not hide an omitted recipient", () => {
+test("the warning about an omitted recipient stays when a later message omits only a detail", () => {
   const parts = new OmittedParts(new VirtualClock({ ms: 0, ns: 0 }));
   parts.record(SENT, [{ kind: "recipient", problem: "anna" }], false);
   parts.record(SENT, details("a"), false);
   expect([parts.problem("recipient"), parts.problem("detail")]).toEqual(["anna", "a"]);
 });
 
-test("handlers with the same omission share one health alert", () => {
+test("handlers that omit the same message part share one health alert", () => {
   const omissions = () => ["b", "a"].map((id) => ({ topic: "t", id, reason: "x left out" }));
   expect(omissionIssues({ omissions }, "detail", 0, topicHandlerSubject)).toMatchObject([
     { name: "t:a:incomplete", message: expect.stringContaining("and 1 more") },
   ]);
 });
 
-test("a message that is accepted only in its minimal form is an omission", async () => {
+test("a message that the receiver accepts only in minimal form is reported as incomplete", async () => {
   const omitted = [];
   const outcome = await orMinimal(
     { kind: "rejected", error: "status 400" },

@@ -45,7 +45,7 @@ test.each([
   ["main:disk:alert2", "cpu:host=a,dc=eu"],
   ["a_b*c", "50 % & more? #1 '(x)' +é/\\\n"],
 ])(
-  "the URL for topic %j and ID %j opens that alert, and has no characters that a chat treats as markup",
+  "an alert's URL opens that alert, and is safe from chat markup (topic: %j, ID: %j)",
   (topic, id) => {
     const address = alertPageUrl(PUBLIC, topic, id);
     expect(address).toMatch(/^[\w:/.#?&=%+-]+$/);

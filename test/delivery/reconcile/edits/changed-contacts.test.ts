@@ -60,7 +60,7 @@ test.each([
   ["was sent only to the new address", { sent: sentTo("new") }, ["own"], []],
   ["was sent to both addresses", DISPLACED, ["own"], [5]],
 ])(
-  "when a contact method is removed, the right address gets the recovery of an alert that %s",
+  "the recovery goes to the right address after a contact method is removed (the alert %s)",
   (_, record, logs, resolved) => {
     const { add, contacts, deps, openIn, own } = start();
     add(own, record);
@@ -72,7 +72,7 @@ test.each([
   },
 );
 
-test("a handler that is not a person's contact method keeps its alerts when it is released", () => {
+test("only a person's contact method hands over its open alerts when it is removed", () => {
   const { add, contacts, openIn, own } = start({ definition: { key: "old" } });
   add(own, { sent: sentTo("old") });
   contacts.release(own);
@@ -85,7 +85,7 @@ test.each([
   ["an address that was reached for another person", "part", "ben", "left"],
   ["a new address", "new", "anna", "left"],
 ])(
-  "a handler reclaims an open alert only if its address was notified of it: %s",
+  "a handler takes back an open alert only if its address was notified (%s)",
   (_, receiverKey, person, log) => {
     for (const from of ["own", "left"]) {
       const site = start({ reached: ["part"] });
@@ -100,7 +100,7 @@ test.each([
   [5, 10],
   [20, 20],
 ])(
-  "a page that is moved to a record with key time %i gets key time %i, and both records are saved",
+  "a page that moves to another record never lowers that record's timestamp (%i becomes %i)",
   (ms, keyMs) => {
     const { add, contacts, deps, left, own, saved } = start();
     const carried = { ownRequest: {}, isDeleted: true };

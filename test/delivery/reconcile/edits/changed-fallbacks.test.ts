@@ -45,14 +45,14 @@ test.each([
   ["is not external", { "t pager": { handler: { ...TARGET, external: false } } }, false],
   ["is an inline handler", { "t pager": { handler: { ...TARGET, identity: {} } } }, false],
 ])(
-  "a removed fallback hands over its open alerts only to an external target: the target %s",
+  "a removed fallback hands over its open alerts only to an external target (the target %s)",
   (_, logs, isMoved) => {
     const { moves } = release(fallbackOf("ops", "pager"), logs);
     expect(moves).toEqual(isMoved ? [["a", true, undefined]] : []);
   },
 );
 
-test("the former receiver has the fallback's ID and groups, and the target's options", () => {
+test("a removed fallback keeps its ID and groups for the recoveries that it still has to send", () => {
   const spec = { id: "ops:pager", topic: "t", match: "", ...TARGET.identity.spec };
   expect(release(fallbackOf("ops", "pager")).opened[0].spec).toEqual(spec);
   expect(release(fallbackOf("ops", "pager", "rack"))).toEqual({
@@ -63,7 +63,7 @@ test("the former receiver has the fallback's ID and groups, and the target's opt
   });
 });
 
-test("nothing moves if no alert is open, or if the former receiver cannot be opened", () => {
+test("a removed fallback hands over alerts only if some are open and its receiver is usable", () => {
   const idle = fallbackOf("ops", "pager");
   idle.log.records.delete("a");
   expect(release(idle)).toEqual({ opened: [], moves: [] });
@@ -81,16 +81,19 @@ test.each([
   ["another target", fallbackOf("ops", "chat", "rack"), []],
   ["other groups", fallbackOf("ops", "pager", "host"), []],
   ["no groups", fallbackOf("ops", "pager"), []],
-])("a fallback with %s reclaims only the open alerts of its own incidents", (_, fallback, ids) => {
-  const [{ key }] = release(fallbackOf("ops", "pager", "rack")).opened;
-  const left = { groupId: "rack=7", tags: { rack: "7" } };
-  const records = recordsOf({ ...left, id: "a", isUnsure: true }, { ...left, id: "resolved" });
-  const formers = new Map([["t", new Map([[key, { handler: { log: { records } } }]])]]);
-  const moves = [];
-  claimFallback(
-    { formers },
-    { contacts: { move: ({ id }, to) => moves.push([id, to]) } },
-    fallback,
-  );
-  expect(moves).toEqual(ids.map((id) => [id, fallback]));
-});
+])(
+  "a new fallback takes back only the open alerts of its own incidents (%s)",
+  (_, fallback, ids) => {
+    const [{ key }] = release(fallbackOf("ops", "pager", "rack")).opened;
+    const left = { groupId: "rack=7", tags: { rack: "7" } };
+    const records = recordsOf({ ...left, id: "a", isUnsure: true }, { ...left, id: "resolved" });
+    const formers = new Map([["t", new Map([[key, { handler: { log: { records } } }]])]]);
+    const moves = [];
+    claimFallback(
+      { formers },
+      { contacts: { move: ({ id }, to) => moves.push([id, to]) } },
+      fallback,
+    );
+    expect(moves).toEqual(ids.map((id) => [id, fallback]));
+  },
+);

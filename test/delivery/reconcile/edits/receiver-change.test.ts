@@ -185,7 +185,7 @@ test("a late recovery does not close the incident that the new receiver shares",
   expect((await after(5)).sort()).toEqual(["a OK", "b OK"]);
 });
 
-test("a receiver that is used again gets no late recovery for a firing alert", async () => {
+test("a receiver that is restored by an edit gets no leftover recovery for a firing alert", async () => {
   const { after, down, moveTo } = await movedFromFailing();
   down.clear();
   moveTo("a");

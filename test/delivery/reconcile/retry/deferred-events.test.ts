@@ -131,7 +131,7 @@ describe("when a silence ends", () => {
   });
 
   test.each(["", "changed() == TRUE"])(
-    "an alert is sent after the preceding recovery, which is still in flight; match: %p",
+    "a silenced alert is sent after the recovery that is still in flight (match: %p)",
     async (match) => {
       const { service, fake, raise, pass, told } = begin(match);
       await pass(HOUR_MS - 2_000);
@@ -174,7 +174,7 @@ describe("when a silence ends", () => {
     },
   );
 
-  test("an older firing event that arrives from another member is sent, followed by the recovery", async () => {
+  test("a peer's older firing event is sent after a silence, followed by the recovery", async () => {
     const { ownership, service, raise, pass, told } = begin();
     service.silences.put(silence);
     await raise(CRITICAL, OK);
@@ -188,7 +188,7 @@ describe("when a silence ends", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
-  test("the deferred event is sent, even after a restart", async () => {
+  test("a silenced event is sent when the silence ends, even after a restart", async () => {
     const first = begin();
     first.service.silences.put(silence);
     await first.raise(CRITICAL);
@@ -202,7 +202,7 @@ describe("when a silence ends", () => {
     });
   });
 
-  test("a change that a crash interrupted is sent, though the newest event only repeats its level", async () => {
+  test("a level change that a crash interrupted is sent when the silence ends", async () => {
     const { service, pass, told } = begin("changed() == TRUE");
     const change = event({ time: { ms: 1_000, ns: 0 } });
     service.topics.mergeState("t", stateOf(event({ time: { ms: 2_000, ns: 0 } })));
@@ -239,7 +239,7 @@ describe("when a silence ends", () => {
   });
 
   test.each(["newest", "all"] as const)(
-    "the deferred event is sent after a restart while it is still pending for another handler; keep: %s",
+    "a deferred event is sent after a restart, even if another handler still has it pending (keep: %s)",
     async (keep) => {
       const first = begin();
       first.service.handlers.set(spec({ keep }));
@@ -257,7 +257,7 @@ describe("when a silence ends", () => {
     },
   );
 
-  test("nothing is sent to a deleted handler", async () => {
+  test("a deleted handler gets nothing when a silence ends", async () => {
     const { service, raise, pass, told, owed } = begin();
     service.silences.put(silence);
     await raise(CRITICAL);
@@ -290,22 +290,25 @@ describe("when a silence ends", () => {
 });
 
 describe("a handler that is deleted and defined again", () => {
-  test.each([[{}], [{ keep: "all" }]] as const)("sends its deferred events: %j", async (how) => {
-    const { service, fake, raise, pass, told } = begin();
-    service.handlers.set(spec(how));
-    fake.answer = async () => ({ kind: "retry", error: "503" });
-    await raise(CRITICAL);
-    service.handlers.remove("t", "h1");
-    await pass(60_000);
-    fake.answer = async () => SENT;
-    fake.sent.length = 0;
-    service.handlers.set(spec(how));
-    await pass(1_000);
-    expect(told()).toEqual([CRITICAL]);
-  });
+  test.each([[{}], [{ keep: "all" }]] as const)(
+    "a recreated handler sends its deferred events (%j)",
+    async (how) => {
+      const { service, fake, raise, pass, told } = begin();
+      service.handlers.set(spec(how));
+      fake.answer = async () => ({ kind: "retry", error: "503" });
+      await raise(CRITICAL);
+      service.handlers.remove("t", "h1");
+      await pass(60_000);
+      fake.answer = async () => SENT;
+      fake.sent.length = 0;
+      service.handlers.set(spec(how));
+      await pass(1_000);
+      expect(told()).toEqual([CRITICAL]);
+    },
+  );
 
   test.each([[{}], [{ keep: "all" }]] as const)(
-    "sends the recovery of an alert that resolved meanwhile, after a failed notification: %j",
+    "a recreated handler sends the recovery of an alert whose notification had failed (%j)",
     async (how) => {
       const { service, fake, raise, pass, told } = begin();
       service.handlers.set(spec(how));
@@ -323,7 +326,7 @@ describe("a handler that is deleted and defined again", () => {
   );
 
   test.each([[{}], [{ keep: "all" }], [{ after: "1s" }]] as const)(
-    "sends the recovery of an alert that it sent before the deletion: %j",
+    "a recreated handler sends the recovery of an alert from before its deletion (%j)",
     async (how) => {
       const { service, raise, pass, told } = begin();
       service.handlers.set(spec(how));
@@ -341,7 +344,7 @@ describe("a handler that is deleted and defined again", () => {
   );
 
   test.each([[{}], [{ keep: "all" }], [{ after: "1s" }]] as const)(
-    "sends only the alerts that began or changed meanwhile: %j",
+    "a recreated handler sends only the alerts that began or changed in its absence (%j)",
     async (how) => {
       const { service, fake, pass } = begin("level() != INFO");
       const raise = (id: string, level: Level, second: number) =>
@@ -364,21 +367,24 @@ describe("a handler that is deleted and defined again", () => {
   test.each([
     ["deleted first", ["remove", "set"]],
     ["defined first", ["set", "remove"]],
-  ] as const)("sends its deferred events even under a new ID: %s", async (_, steps) => {
-    const { service, fake, raise, pass, told } = begin();
-    fake.answer = async () => ({ kind: "retry", error: "503" });
-    await raise(CRITICAL);
-    fake.answer = async () => SENT;
-    fake.sent.length = 0;
-    for (const step of steps) {
-      if (step === "set") service.handlers.set(spec({ id: "renamed" }));
-      else service.handlers.remove("t", "h1");
-    }
-    for (let i = 0; i < 10; i++) await pass(1_000);
-    expect(told()).toEqual([CRITICAL]);
-  });
+  ] as const)(
+    "a handler that is recreated under a new ID sends its deferred events (%s)",
+    async (_, steps) => {
+      const { service, fake, raise, pass, told } = begin();
+      fake.answer = async () => ({ kind: "retry", error: "503" });
+      await raise(CRITICAL);
+      fake.answer = async () => SENT;
+      fake.sent.length = 0;
+      for (const step of steps) {
+        if (step === "set") service.handlers.set(spec({ id: "renamed" }));
+        else service.handlers.remove("t", "h1");
+      }
+      for (let i = 0; i < 10; i++) await pass(1_000);
+      expect(told()).toEqual([CRITICAL]);
+    },
+  );
 
-  test("resends a notification that was in flight at the deletion and then failed", async () => {
+  test("a recreated handler resends a notification that failed after the deletion", async () => {
     const { service, fake, raise, pass, told } = begin();
     const { promise, resolve } = Promise.withResolvers<Outcome>();
     fake.answer = () => promise;
@@ -428,7 +434,7 @@ test("the trace says why a deferred event is no longer sent", async () => {
 });
 
 describe("a member that was removed from its cluster", () => {
-  test("sends nothing while it is suspended, and sends the changes when it resumes on its own", async () => {
+  test("a removed member sends nothing until it resumes as a standalone server", async () => {
     const { service, raise, pass, told } = begin();
     await raise(WARNING);
     service.setSuspended(true, "removed");
@@ -443,7 +449,7 @@ describe("a member that was removed from its cluster", () => {
     expect(told()).toEqual([WARNING, CRITICAL]);
   });
 
-  test("does not send events from that period after it rejoins a cluster", async () => {
+  test("a member that rejoins does not send the events that it raised while removed", async () => {
     const { service, raise, pass, told } = begin();
     service.setSuspended(true, "removed");
     await raise(CRITICAL);
@@ -454,7 +460,7 @@ describe("a member that was removed from its cluster", () => {
     expect(told()).toEqual([WARNING]);
   });
 
-  test("still sends the events of partitioned tasks, which no other member has seen", async () => {
+  test("a removed member still sends the events of partitioned tasks", async () => {
     const { service, fake } = begin();
     service.setSuspended(true, "removed");
     service.publish(event({ isDivided: true }), "cluster");
@@ -464,7 +470,7 @@ describe("a member that was removed from its cluster", () => {
 });
 
 describe("a receiver that rejects notifications", () => {
-  test("gets the newest event when it accepts events again", async () => {
+  test("a receiver gets the newest event once it stops rejecting notifications", async () => {
     const { fake, raise, pass, told } = begin();
     fake.answer = async () => ({ kind: "rejected", error: "401" });
     await raise(WARNING, CRITICAL);
@@ -476,7 +482,7 @@ describe("a receiver that rejects notifications", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("is retried with an increasing backoff", async () => {
+  test("a rejected notification is retried with an increasing backoff", async () => {
     const { fake, raise, clock } = begin();
     fake.answer = async () => ({ kind: "rejected", error: "401" });
     await raise(CRITICAL);
@@ -490,7 +496,7 @@ describe("a receiver that rejects notifications", () => {
     expect(fake.sent.length).toBeLessThan(70);
   });
 
-  test("for one alert still gets all other alerts", async () => {
+  test("a receiver that rejects one alert still gets all other alerts", async () => {
     const { fake, service, pass } = begin();
     fake.answer = async ({ event: { id } }) =>
       id === "bad" ? { kind: "rejected", error: "400" } : SENT;
@@ -542,7 +548,7 @@ describe.each([[{}], [{ keep: "all" }]] as const)(
       };
     }
 
-    test("are sent within seconds once it accepts them again", async () => {
+    test("a backlog of alerts is sent within seconds once the receiver recovers", async () => {
       const { goOn, arrived, requests, failOnly } = await overload();
       failOnly(() => false);
       // Those that were tried last have a pause of eight seconds.
@@ -550,13 +556,13 @@ describe.each([[{}], [{ keep: "all" }]] as const)(
       expect([arrived(), requests()]).toEqual([200, 200]);
     });
 
-    test("are retried one at a time while it rejects them", async () => {
+    test("a backlog of alerts is retried one at a time while the receiver fails", async () => {
       const { goOn, requests } = await overload();
       await goOn(10_000);
       expect(requests()).toBe(10_000 / RECONCILE_TICK_MS);
     });
 
-    test("are not delayed by the few that it always rejects", async () => {
+    test("a few alerts that always fail do not delay the rest of a backlog", async () => {
       const { goOn, arrived, failOnly } = await overload();
       failOnly((id) => /^late\d*7$/.test(id));
       await goOn(30_000);
@@ -572,29 +578,32 @@ describe("a service that is enabled after a long time", () => {
     ["together", "rejected", { group: { wait: "1ms", interval: "1ms" } }],
     ["the newest, of a receiver that was not found", "retry", {}],
     ["all, of a receiver that was not found", "retry", { keep: "all" }],
-  ] as const)("gets its deferred events at once: %s", async (_, kind, more) => {
-    const { service, fake, pass } = begin();
-    service.handlers.set(spec(more));
-    fake.answer = async () => ({ kind, error: "service is not enabled" });
-    const ids = Array.from({ length: 20 }, (_each, i) => `host${i}`);
-    for (const id of ids) service.publish(event({ id }), "cluster");
-    for (let minute = 0; minute < 30; minute++) await pass(60_000);
-    // It has just been tried.
-    for (const before = fake.sent.length; fake.sent.length === before; ) await pass(1_000);
-    fake.answer = async () => SENT;
-    fake.sent.length = 0;
-    service.handlers.configured(["other"]);
-    await pass(RECONCILE_TICK_MS);
-    expect(fake.sent).toEqual([]);
-    service.handlers.configured(["fake"]);
-    for (let look = 0; look < 5; look++) await pass(RECONCILE_TICK_MS);
-    // A message that names all has an ID of its own.
-    expect(new Set(fake.ids())).toEqual(new Set("group" in more ? ["t/h1"] : ids));
-    expect(service.reports.statistics()[0]?.values["deferred"]).toBe(0);
-  });
+  ] as const)(
+    "a service gets its deferred events as soon as it is enabled (%s)",
+    async (_, kind, more) => {
+      const { service, fake, pass } = begin();
+      service.handlers.set(spec(more));
+      fake.answer = async () => ({ kind, error: "service is not enabled" });
+      const ids = Array.from({ length: 20 }, (_each, i) => `host${i}`);
+      for (const id of ids) service.publish(event({ id }), "cluster");
+      for (let minute = 0; minute < 30; minute++) await pass(60_000);
+      // It has just been tried.
+      for (const before = fake.sent.length; fake.sent.length === before; ) await pass(1_000);
+      fake.answer = async () => SENT;
+      fake.sent.length = 0;
+      service.handlers.configured(["other"]);
+      await pass(RECONCILE_TICK_MS);
+      expect(fake.sent).toEqual([]);
+      service.handlers.configured(["fake"]);
+      for (let look = 0; look < 5; look++) await pass(RECONCILE_TICK_MS);
+      // A message that names all has an ID of its own.
+      expect(new Set(fake.ids())).toEqual(new Set("group" in more ? ["t/h1"] : ids));
+      expect(service.reports.statistics()[0]?.values["deferred"]).toBe(0);
+    },
+  );
 });
 
-test("after a crash that lost the topic's state, the state is restored from the deferred event", async () => {
+test("a topic's state that a crash lost is restored from the deferred event", async () => {
   const before = begin();
   before.service.silences.put(silence);
   await before.raise(CRITICAL);
@@ -609,31 +618,34 @@ describe("more simultaneous events than a handler's queue holds", () => {
   test.each([
     ["the newest", false],
     ["all", true],
-  ])("are each sent exactly once if the handler keeps %s", async (_, all) => {
-    const fake = new FakeKind();
-    const { service, clock } = bench([fake.kind()], {
-      limits: { waitingMax: 10 },
-      database: new MemoryDatabase(),
-    });
-    fake.answer = async () => {
-      await new Promise<void>((resolve) => clock.after(300, resolve));
-      return SENT;
-    };
-    service.handlers.set(spec(all ? { keep: "all" } : {}));
-    service.sink.recovered();
-    for (const id of NAMES) service.publish(event({ id, level: CRITICAL }), "cluster");
-    await quiet();
-    const refused = (): unknown =>
-      service.reports.statistics().map(({ values }) => values["dropped"]);
-    const atFirst = refused();
-    expect(fake.sent.length).toBeLessThan(NAMES.length);
-    for (let look = 0; look < 200; look++) {
-      clock.advance(100);
+  ])(
+    "each event of a burst that overflows the queue is sent exactly once (keep: %s)",
+    async (_, all) => {
+      const fake = new FakeKind();
+      const { service, clock } = bench([fake.kind()], {
+        limits: { waitingMax: 10 },
+        database: new MemoryDatabase(),
+      });
+      fake.answer = async () => {
+        await new Promise<void>((resolve) => clock.after(300, resolve));
+        return SENT;
+      };
+      service.handlers.set(spec(all ? { keep: "all" } : {}));
+      service.sink.recovered();
+      for (const id of NAMES) service.publish(event({ id, level: CRITICAL }), "cluster");
       await quiet();
-    }
-    expect(fake.ids().sort()).toEqual([...NAMES].sort());
-    expect(refused()).toEqual(atFirst);
-  });
+      const refused = (): unknown =>
+        service.reports.statistics().map(({ values }) => values["dropped"]);
+      const atFirst = refused();
+      expect(fake.sent.length).toBeLessThan(NAMES.length);
+      for (let look = 0; look < 200; look++) {
+        clock.advance(100);
+        await quiet();
+      }
+      expect(fake.ids().sort()).toEqual([...NAMES].sort());
+      expect(refused()).toEqual(atFirst);
+    },
+  );
 });
 
 describe("a script whose handlers are reordered or replaced", () => {
@@ -674,7 +686,10 @@ describe("a script whose handlers are reordered or replaced", () => {
     ["another one in its place", ["a"], ["b"], "a: 1, b: 1"],
     ["the other order", ["a", "b"], ["b", "a"], "a: 1, b: 1"],
     ["nothing new", ["a", "b"], ["a", "b"], "a: 1, b: 1"],
-  ])("sends a deferred event to the right handlers: %s", async (_, before, after, told) => {
-    expect(await change(before, after)).toBe(told);
-  });
+  ])(
+    "a deferred event reaches the right handlers after a script's handlers are edited (%s)",
+    async (_, before, after, told) => {
+      expect(await change(before, after)).toBe(told);
+    },
+  );
 });

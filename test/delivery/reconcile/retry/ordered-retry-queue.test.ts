@@ -56,7 +56,7 @@ test("`keep: all` is the default for kinds whose receivers need every event", ()
 });
 
 describe("every event is sent in order", () => {
-  test("after a silence, including events that arrive before its end is noticed", async () => {
+  test("all events are sent in order after a silence", async () => {
     const { raise, pass, silence, told } = begin();
     silence(60);
     await raise(CRITICAL, OK, CRITICAL);
@@ -69,7 +69,7 @@ describe("every event is sent in order", () => {
     expect(told()).toEqual(["1", "2", "3", "4"]);
   });
 
-  test("after a receiver refused the credentials", async () => {
+  test("all events are sent in order after a receiver refused the credentials", async () => {
     const { fake, raise, pass, service, told } = begin();
     fake.answer = async () => REFUSED;
     await raise(CRITICAL, OK, CRITICAL);
@@ -83,7 +83,7 @@ describe("every event is sent in order", () => {
     expect(service.reports.statistics()[0]?.values).toMatchObject({ owed: 0, owed_given_up: 0 });
   });
 
-  test("after a receiver that was off for hours", async () => {
+  test("all events are sent in order after a receiver that was off for hours", async () => {
     const { fake, raise, pass, told } = begin();
     fake.answer = async () => ({ kind: "retry", error: "refused" });
     await raise(CRITICAL, OK);
@@ -94,7 +94,7 @@ describe("every event is sent in order", () => {
     expect(told()).toEqual(["1", "2", "3"]);
   });
 
-  test("when another owner, which lacks the first event, releases the second", async () => {
+  test("events are sent in order even if another owner resends the second one first", async () => {
     const { service, raise, pass, silence, told, clock } = begin();
     silence(4.7);
     await raise(CRITICAL, OK);
@@ -109,7 +109,7 @@ describe("every event is sent in order", () => {
     expect(told()).toEqual(["1", "2"]);
   });
 
-  test("after a restart", async () => {
+  test("all events are sent in order after a restart", async () => {
     const first = begin();
     first.silence(3600);
     await first.raise(CRITICAL, OK, CRITICAL);
@@ -121,7 +121,7 @@ describe("every event is sent in order", () => {
     expect(first.owed.rows.size).toBe(0);
   });
 
-  test("after a restart, when the receiver recovers between two events", async () => {
+  test("all events are sent in order if the receiver rejects the first request after a restart", async () => {
     const first = begin();
     first.silence(3600);
     await first.raise(WARNING, CRITICAL, OK);
@@ -133,7 +133,7 @@ describe("every event is sent in order", () => {
     expect(told()).toEqual(["1", "2", "3"]);
   });
 
-  test("after a crash that happened before a later event was attempted", async () => {
+  test("all events are sent in order after a crash that left a later event unattempted", async () => {
     const first = begin();
     first.silence(3600);
     await first.raise(WARNING);
