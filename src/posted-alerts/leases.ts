@@ -227,8 +227,7 @@ export class Leases {
     for (const lease of this.#due.splice(0)) {
       if (isOver(lease.id)) this.drop(lease);
       else if (lease.deadline > monoMs) this.#schedule(lease, lease.deadline);
-      else if (this.#deps.standing?.isInTouch === false)
-        this.#schedule(lease, monoMs + 1_000);
+      else if (this.#deps.standing?.isInTouch === false) this.#schedule(lease, monoMs + 1_000);
       else lapsed.push(lease);
     }
     if (lapsed.length > 0) {

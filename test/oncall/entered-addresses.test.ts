@@ -61,7 +61,11 @@ test("simultaneous and repeated edits on all members do not exceed the limit tog
 });
 
 test("simultaneous edits that stay within the limit are all admitted", async () => {
-  expect(await Promise.all((await members()).map((one, i) => enter(one, i)))).toEqual([true, true, true]);
+  expect(await Promise.all((await members()).map((one, i) => enter(one, i)))).toEqual([
+    true,
+    true,
+    true,
+  ]);
 });
 
 test.each([

@@ -18,7 +18,16 @@ import { MemoryStore } from "#test/support/memory-store.ts";
 /** The tables with people, rotas, swaps and calendar links, which all members share. */
 export function tablesOf(shared: {
   of<T extends object>(kind: SharedRecord<T>): SharedTable<T>;
-}): Pick<OncallDeps, "people" | "rotas" | "swaps" | "calendarLinks" | "personalCalendars" | "listedMethods" | "addressEntries"> {
+}): Pick<
+  OncallDeps,
+  | "people"
+  | "rotas"
+  | "swaps"
+  | "calendarLinks"
+  | "personalCalendars"
+  | "listedMethods"
+  | "addressEntries"
+> {
   return {
     people: shared.of(people),
     rotas: shared.of(rotas),

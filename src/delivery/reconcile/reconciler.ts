@@ -530,7 +530,11 @@ export class Reconciler {
 }
 
 /** Updates the record's escalation after each decision. */
-function followDecision(context: DeliveryContext, record: LogRecord, decision: Decision): void {
+export function followDecision(
+  context: DeliveryContext,
+  record: LogRecord,
+  decision: Decision,
+): void {
   const { escalation } = record;
   if (escalation === undefined) return;
   if (decision.action === "send") noteQueued(context, record);

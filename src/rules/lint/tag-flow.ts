@@ -64,7 +64,8 @@ function flowAfter(node: NodeDefinition, inputs: readonly Flow[], tag: Tag): Flo
       : fn.kind === "selector" || (fn.kind === "multi" && fn.keepsTags === true);
   const isReduced = fn?.kind === "aggregate" || fn?.kind === "selector";
   return {
-    hasTag: inputs.every(({ hasTag }) => hasTag) && passes(node, tag) && (isGrouped || keepsAllTags),
+    hasTag:
+      inputs.every(({ hasTag }) => hasTag) && passes(node, tag) && (isGrouped || keepsAllTags),
     isGrouped,
     isBatch: method === "window" || fn?.kind === "multi" || (input.isBatch && !isReduced),
   };

@@ -144,19 +144,22 @@ test.each([
   ["matchers: [severity = critical]", `"severity" != 'info'`, true],
   ["matchers: [severity = critical]", `"severity" == 'critical'`, false],
   ["level: critical", "TRUE", false],
-])("a severity tag gets past a route with %s and the filter %s: %p", async (key, filter, isAdvised) => {
-  await using world = worldWithData();
-  const [cpu] = world.services.engine.measurements();
-  const tagValues = { valuesOf: () => new Set(["critical", "err"]) };
-  world.services.engine.measurements = () => [
-    { ...cpu, tags: ["severity"], "tag-values": { severity: 1 }, tagValues },
-  ];
-  Object.defineProperty(world.services.routes, "topics", { value: new RoutedTopics(["*"]) });
-  world.write({
-    "tasks/cpu.tick": script("usage").replace("|alert", `.where(lambda: ${filter})|alert`),
-    "alertmanager.yml": `route: {receiver: chat, routes: [{${key}, receiver: pager}]}
+])(
+  "a severity tag gets past a route with %s and the filter %s: %p",
+  async (key, filter, isAdvised) => {
+    await using world = worldWithData();
+    const [cpu] = world.services.engine.measurements();
+    const tagValues = { valuesOf: () => new Set(["critical", "err"]) };
+    world.services.engine.measurements = () => [
+      { ...cpu, tags: ["severity"], "tag-values": { severity: 1 }, tagValues },
+    ];
+    Object.defineProperty(world.services.routes, "topics", { value: new RoutedTopics(["*"]) });
+    world.write({
+      "tasks/cpu.tick": script("usage").replace("|alert", `.where(lambda: ${filter})|alert`),
+      "alertmanager.yml": `route: {receiver: chat, routes: [{${key}, receiver: pager}]}
 receivers: [{name: chat}, {name: pager, rota_configs: [{rota: ops}]}]`,
-  });
-  const { code, err } = await world.run("apply DIR");
-  expect([code, err.includes('severity="err" does not page')], err).toEqual([0, isAdvised]);
-});
+    });
+    const { code, err } = await world.run("apply DIR");
+    expect([code, err.includes('severity="err" does not page')], err).toEqual([0, isAdvised]);
+  },
+);

@@ -4,6 +4,7 @@ import { advanceEscalation, firstDelayMs, headStartMs } from "#delivery/escalati
 import { returnNoticeOf } from "#delivery/escalation/return-notice.ts";
 import * as timers from "#delivery/escalation/timers.ts";
 import { AT_ONCE, MOVED } from "#delivery/log/record.ts";
+import { followDecision } from "#delivery/reconcile/reconciler.ts";
 import { eventAt, ms, PagedAlert, secondOf, stepOf, time } from "./paged-alert.ts";
 
 const since = ({ escalation }) => secondOf(escalation.sinceMs);
@@ -152,7 +153,7 @@ test("a page counts as queued from the decision to send it until it is postponed
   const decide = (now, decision) =>
     [a.anna, a.ben, a.hook, a.plain].map((record) => {
       a.now = now;
-      timers.followDecision(a.context, record, decision);
+      followDecision(a.context, record, decision);
       return Object.values(record.escalation?.queued ?? {}).map(secondOf);
     });
   decide(10, { action: "send" });

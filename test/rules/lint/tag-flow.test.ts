@@ -32,7 +32,10 @@ test.each([
     `var urgent = lambda: "active" > 0 AND "severity" == 'err'\n${where(`urgent AND "host" != ''`)}`,
     ["err"],
   ],
-  [`${FROM}.where(lambda: "severity" != 'err')|from().where(lambda: "severity" != 'info')${ALERT}`, ["critical"]],
+  [
+    `${FROM}.where(lambda: "severity" != 'err')|from().where(lambda: "severity" != 'info')${ALERT}`,
+    ["critical"],
+  ],
   [`${FROM}|eval(lambda: 1).as('x').keep()|where(lambda: "severity" == 'err')${ALERT}`, ["err"]],
   [`${FROM + crit(`"severity" == 'critical' AND "active" > 0`)}.warn(lambda: TRUE)`, ["critical"]],
   [FROM + crit(`if("severity" == 'err', "active", 0.0) > 0`), ["err"]],
