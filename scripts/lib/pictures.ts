@@ -43,7 +43,7 @@ export async function takeScreenshots(): Promise<readonly string[]> {
     });
     await page.goto(`${daemon.url}/`);
     await page
-      .getByText(/Anna Berg paged [1-9]/)
+      .getByTitle(/Anna Berg paged [1-9]/)
       .first()
       .waitFor();
     await page.getByText("1 member").waitFor();

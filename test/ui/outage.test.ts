@@ -128,3 +128,8 @@ test.each([
     expect(axisTimes(range)).toHaveLength(4);
   },
 );
+
+test("a warning of some hours ago does not shrink a fresh critical alert to a hairline", () => {
+  const { from, to } = timeRangeOf([alert("A", 2), alert("B", 180, { level: "WARNING" })], NOW);
+  expect((to - from) / 60_000).toBe(8);
+});

@@ -1,7 +1,7 @@
 /** Chooses the time range that the timelines of the alert list share, and the labels of its axis. */
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
-import type { Alert } from "./alert.ts";
+import { type Alert, rankOf } from "./alert.ts";
 
 export interface TimeRange {
   readonly from: number;
@@ -11,9 +11,11 @@ export interface TimeRange {
 /** Each length has four labels. */
 const LENGTHS_MS = [8 * MINUTE_MS, 20 * MINUTE_MS, HOUR_MS, 4 * HOUR_MS, 12 * HOUR_MS, DAY_MS];
 
-/** Returns the shortest range that shows the start of the alerts that began in the last day. */
+/** Returns the shortest range that shows the start of the last day's most severe alerts. */
 export function timeRangeOf(alerts: readonly Alert[], now: number): TimeRange {
-  const ages = alerts.map(({ beganMs }) => now - beganMs).filter((age) => age < DAY_MS);
+  const recent = alerts.filter(({ beganMs }) => now - beganMs < DAY_MS);
+  const worst = recent.reduce((rank, one) => Math.max(rank, rankOf(one)), 0);
+  const ages = recent.flatMap((one) => (rankOf(one) === worst ? now - one.beganMs : []));
   const oldest = ages.length === 0 ? DAY_MS : ages.reduce((a, b) => Math.max(a, b));
   return { from: now - (LENGTHS_MS.find((ms) => oldest < ms) ?? DAY_MS), to: now };
 }

@@ -215,7 +215,7 @@ from = "k@example.com"`;
     );
     await push("anna", "Critical: Rule6 on 2 hosts");
     await visit(PUBLIC_URL);
-    await see("Anna since", "alerts");
+    await see("Acknowledged by Anna", "alerts");
     const rows = page.locator("li.event");
     expect(await rows.last().innerText()).toContain("Show 75 alerts");
     const { y, height } = await rows.nth(9).boundingBox();
