@@ -68,8 +68,8 @@ export class Site {
   readonly #apps = new WeakMap();
   readonly #config;
   #beganMs = 0;
-  /** That of a correct clock. */
-  #wallOffsetMs = 0;
+  /** How far each member's clock is ahead of the correct time, in ms. */
+  readonly #clockErrors = new Map();
   #hasRequests = false;
   readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, { body, signal }) => {
     const member = requester.getStore();
@@ -114,7 +114,6 @@ export class Site {
       for (const member of this.sim.members)
         member[isPosted ? "redundancy" : "taskRedundancy"] = owners;
     this.sim.form();
-    this.#wallOffsetMs = this.sim.members[0].wallOffsetMs;
   }
 
   /** Seconds since `begin`. */
@@ -123,7 +122,9 @@ export class Site {
   }
 
   get wallMs(): number {
-    return Math.floor(this.#wallOffsetMs + this.sim.clock.now);
+    const [first] = this.sim.members;
+    const errorMs = this.#clockErrors.get(first) ?? 0;
+    return Math.floor(first.wallOffsetMs - errorMs + this.sim.clock.now);
   }
 
   /** The member that people and jobs use. */
@@ -150,15 +151,15 @@ export class Site {
 
   /** Sets a member's clock to this far ahead of the correct time. */
   setClock(member, aheadMs) {
-    member.wallOffsetMs = this.#wallOffsetMs + aheadMs;
+    member.wallOffsetMs += aheadMs - (this.#clockErrors.get(member) ?? 0);
+    this.#clockErrors.set(member, aheadMs);
   }
 
   /** The running members are off for some days. Their restart makes them see the age of their recoveries. */
   async skipDays(days) {
     const running = this.sim.ready();
     for (const member of running) member.crash(false);
-    this.#wallOffsetMs += days * 86_400_000;
-    for (const member of this.sim.members) this.setClock(member, 0);
+    for (const member of this.sim.members) member.wallOffsetMs += days * 86_400_000;
     for (const member of running) await this.start(member);
   }
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { alertPageUrl, topicPageUrl } from "#alert/message/page-url.ts";
-import { parseRoute } from "#ui/components/route.ts";
+import { parseRoute } from "../../../../src/ui/components/route.ts";
 import { bench, event, FakeKind, quiet, spec } from "../../../alert/support.ts";
 
 const PUBLIC = "https://kapacitor.example/monitoring";
