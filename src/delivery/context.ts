@@ -15,7 +15,6 @@ import type { Route } from "#alertmanager/routes.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Ownership } from "#ownership/contract.ts";
-import type { DoubtedMembers } from "#ownership/standing.ts";
 import type { Silences } from "#silences/silence.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
@@ -42,8 +41,6 @@ export interface DeliveryContext {
   readonly others: OtherOwners;
   readonly inhibition: Inhibition;
   readonly confirmation: Confirmation;
-  /** See `Standing`. */
-  readonly doubtedMembers: () => DoubtedMembers;
   readonly routing: Routing;
 }
 

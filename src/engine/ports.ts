@@ -379,8 +379,6 @@ export interface EngineServices extends IoPorts {
   skippedWork?(task: RunningTask): void;
   /** A task is about to be started. */
   taskStarting?(): void;
-  /** Called whenever a `deadman` with this interval is evaluated. */
-  deadmanTicked?(intervalMs: number): void;
   /** See `OverloadRecord.withheldMs`. */
   withheldMs?(): number;
   /** Absent in replays, whose points arrive in order. */

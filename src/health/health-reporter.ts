@@ -42,20 +42,13 @@ export interface HealthReporterDeps {
   readonly ranking: () => readonly MemberId[];
   readonly followUps: FollowUps;
   /** See `ownership/standing.ts`. */
-  readonly standing?: {
-    readonly mayReportAbsence: boolean;
-    readonly hasReportedOffline: boolean;
-    readonly offlineAtMs: number;
-  };
+  readonly standing?: { readonly mayReportAbsence: boolean; readonly offlineAtMs: number };
 }
 
 /** This member's health checks and alerts. Provided once the rest of the daemon has started. */
 export interface HealthSource {
-  /**
-   * `offlineAtMs` is when this member was last offline, in monotonic ms. With `reportsMembers`, the
-   * other members are reported as down although that is recent.
-   */
-  check(offlineAtMs?: number, reportsMembers?: boolean): readonly HealthIssue[];
+  /** `offlineAtMs` is when this member was last offline, in monotonic ms. */
+  check(offlineAtMs?: number): readonly HealthIssue[];
   /** The firing health alerts. */
   raised(): readonly FiringIssue[];
   raise(change: HealthChange): void;
@@ -103,19 +96,15 @@ export class HealthReporter {
     this.#cancelRetry();
   }
 
-  #tick(watch: HealthSource, isRetry = false): void {
+  #tick(watch: HealthSource): void {
     const { clock, standing } = this.#deps;
     const nowMs = clock.monoMs();
     if (standing?.mayReportAbsence === false) {
-      if (nowMs - standing.offlineAtMs < CHECK_INTERVAL_MS) {
-        // The reports of the others are outdated by the time this member is back.
-        this.#setAggregator(false);
-        // This time counts toward `trouble-after`, in case the others are really down.
-        if (!isRetry) watch.check(standing.offlineAtMs);
-      }
+      // The reports of the others are outdated by the time this member is back.
+      if (nowMs - standing.offlineAtMs < CHECK_INTERVAL_MS) this.#setAggregator(false);
       // On a starved machine, every tick follows a stall, so the check must not wait for the next one.
       this.#cancelRetry();
-      this.#cancelRetry = clock.after(RETRY_MS, () => this.#tick(watch, true));
+      this.#cancelRetry = clock.after(RETRY_MS, () => this.#tick(watch));
       return;
     }
     const { members, localId } = this.#deps.membership.view();
@@ -123,9 +112,7 @@ export class HealthReporter {
     const there = new Set(all.filter((one) => one.isThere).map(({ id }) => id));
     for (const [id, nextMs] of this.#unsupported) if (nowMs >= nextMs) void this.#report(id, []);
     const first = this.#deps.ranking().find((id) => there.has(id) && !this.#unsupported.has(id));
-    const issues = watch
-      .check(standing?.offlineAtMs, standing?.hasReportedOffline)
-      .slice(0, ISSUES_MAX);
+    const issues = watch.check(standing?.offlineAtMs).slice(0, ISSUES_MAX);
     if (issues.length > 0 || first !== this.#first) this.#emptyReportsLeft = EMPTY_REPORTS;
     this.#first = first;
     const isFirst = first === undefined || first === localId;

@@ -55,7 +55,7 @@ export class SelfMonitoring implements HealthSource {
     this.#inherited = new InheritedIssues({ ...deps.restarts, isResolved }, deps.clock.monoMs());
   }
 
-  check(offlineAtMs = Number.NEGATIVE_INFINITY, reportsMembers = false): readonly HealthIssue[] {
+  check(offlineAtMs = Number.NEGATIVE_INFINITY): readonly HealthIssue[] {
     const { checks, clock, troubleAfterMs } = this.#deps;
     const nowMs = clock.monoMs();
     const results = checks.map((check) => ({ check, issues: this.#issuesOf(check, nowMs) }));
@@ -72,11 +72,7 @@ export class SelfMonitoring implements HealthSource {
       ? found.filter((issue) => this.#reported.has(issueId(issue)))
       : found;
     this.#reported = new Set(certain.map(issueId));
-    // These are not remembered, because gossip may still list a member as dead once it is connected.
-    const absent = found.filter(
-      (issue) => reportsMembers && issue.kind === "member" && !this.#reported.has(issueId(issue)),
-    );
-    return this.#inherited.addTo([...certain, ...absent].slice(0, ISSUES_MAX), nowMs);
+    return this.#inherited.addTo(certain.slice(0, ISSUES_MAX), nowMs);
   }
 
   /** True if the last report had the issue, whose alert may not be in the topic yet. */

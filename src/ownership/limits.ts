@@ -252,12 +252,3 @@ export const UNSYNCED_WAITS_MAX = 2;
 export const UNSYNCED_WINDOW_DELAYS = 12;
 /** A member without peers, data and a known network holds its events for at most this long. */
 export const OFFLINE_HOLD_MS_MAX = 600_000;
-/** An offline member with a working local receiver reports no absence for this long. */
-export const ABSENCE_HOLD_MS = 120_000;
-/**
- * When such a member reconnects, those alerts get this long to resolve before they are sent. A health
- * alert needs the longest: a sync, a report from each member, and `QUIET_MS`.
- */
-export const ABSENCE_DOUBT_MS = 45_000;
-/** A `deadman` also gets its interval, up to this long. */
-export const DEADMAN_DOUBT_MAX_MS = 1_200_000;

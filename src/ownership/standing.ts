@@ -4,8 +4,7 @@
  *
  * - `current`: it is connected to a peer, or no peer is running.
  * - `alone`: its peers are silent, but it reaches receivers. It acts on what it knows.
- * - `offline`: it reaches neither. What it does not hear is no evidence of anything. It may also be
- *   the only survivor, so after a while it reports absences to its local receivers.
+ * - `offline`: it reaches neither. What it does not hear is no evidence of anything.
  * - `returning`: it syncs after a start, a pause, being offline, or a peer's first reconnect.
  */
 
@@ -19,9 +18,6 @@ import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { readStanding } from "./calls/read-standing.ts";
 import {
-  ABSENCE_DOUBT_MS,
-  ABSENCE_HOLD_MS,
-  DEADMAN_DOUBT_MAX_MS,
   GRACE_MS,
   OFFLINE_HOLD_MS_MAX,
   RETURN_SYNCS_MAX,
@@ -73,31 +69,12 @@ interface Return {
   readonly synced: Set<MemberId>;
 }
 
-interface Doubt {
-  /** When the member reconnected, in monotonic ms. */
-  readonly sinceMs: number;
-  /** A `deadman` resolves only when it is evaluated again, so it gets this much more time. */
-  readonly deadmanMs: number;
-  readonly cancel: Cancel;
-}
-
-export interface DoubtedMembers {
-  readonly size: number;
-  has(member: string, isDeadman: boolean): boolean;
-}
-
 export class Standing {
   readonly #deps: StandingDeps;
   #return: Return | undefined;
   /** The peers whose connection was lost, and which may have kept running. */
   readonly #silent = new Set<MemberId>();
   #isIsolated = false;
-  /** When a peer was last connected, or none was running. */
-  #connectedMs = 0;
-  /** See `doubtedMembers`. */
-  readonly #doubted = new Map<MemberId, Doubt>();
-  /** The longest interval of a `deadman` that has been without data because this member is offline. */
-  #deadmanMs = 0;
   #inputMs = Number.NEGATIVE_INFINITY;
   /** See `holdsEvents`. */
   #holdUntilMs = Number.NEGATIVE_INFINITY;
@@ -110,8 +87,6 @@ export class Standing {
   #isClosed = false;
   /** When this member was last offline, in monotonic ms. */
   offlineAtMs = Number.NEGATIVE_INFINITY;
-  /** This member may have reported absences while offline, and no peer has connected since. */
-  hasReportedOffline = false;
 
   constructor(deps: StandingDeps) {
     this.#deps = deps;
@@ -120,11 +95,9 @@ export class Standing {
   /** Call it before RPC accepts connections. */
   open(): void {
     const { membership, rpc } = this.#deps;
-    this.#connectedMs = this.#deps.clock.monoMs();
-    serve(rpc, readStanding, (from, { deadmanMs = 0, hasReportedOffline }) => {
-      if (hasReportedOffline) this.#doubt(from, deadmanMs);
-      return { isStale: this.isReturning && this.#return?.cause !== "reconnect" };
-    });
+    serve(rpc, readStanding, () => ({
+      isStale: this.isReturning && this.#return?.cause !== "reconnect",
+    }));
     rpc.onConnectionChange((peer, state) => this.#followLink(peer, state));
     membership.onChange(() => this.#followMembers());
     this.#followMembers();
@@ -134,7 +107,6 @@ export class Standing {
   close(): void {
     this.#isClosed = true;
     this.#cancelTicks?.();
-    for (const { cancel } of this.#doubted.values()) cancel();
     this.#tickMs = Number.POSITIVE_INFINITY;
     this.#end();
   }
@@ -154,39 +126,13 @@ export class Standing {
     if (this.isReturning) return true;
     const { clock, receivers } = this.#deps;
     if (!this.#isIsolated || receivers.reach === "remote") return false;
-    // No data has come since, so the only events are those about its absence.
-    if (this.#reportsOffline && this.#inputMs < this.#connectedMs) return false;
     return receivers.reach === "none" || clock.monoMs() < this.#holdUntilMs;
   }
 
   /** False if a missing check-in, point or member may only mean that this member has not heard it. */
   get mayReportAbsence(): boolean {
-    return this.isInTouch || (!this.isReturning && this.#reportsOffline);
-  }
-
-  /** False while the member is offline or returning, however long that takes. */
-  get isInTouch(): boolean {
     const { reach } = this.#deps.receivers;
     return !this.isReturning && (!this.#isIsolated || reach === "remote" || reach === "assumed");
-  }
-
-  /** The members that have reported absences while they were offline, and have just reconnected. */
-  get doubtedMembers(): DoubtedMembers {
-    return {
-      size: this.#doubted.size,
-      has: (member, isDeadman) => {
-        const doubt = this.#doubted.get(member as MemberId);
-        if (doubt === undefined) return false;
-        return isDeadman || this.#deps.clock.monoMs() - doubt.sinceMs < ABSENCE_DOUBT_MS;
-      },
-    };
-  }
-
-  /** A `deadman` with this interval is being evaluated. */
-  recordDeadman(intervalMs: number): void {
-    const offlineMs = this.#deps.clock.monoMs() - this.#connectedMs;
-    if (this.#hasNoNetwork && intervalMs <= offlineMs + SILENCE_MAX_MS)
-      this.#deadmanMs = Math.max(this.#deadmanMs, intervalMs);
   }
 
   /** Points or a query result have arrived. The peers then get `delay-per-member` to reconnect. */
@@ -206,34 +152,6 @@ export class Standing {
   get #hasNoNetwork(): boolean {
     const { reach } = this.#deps.receivers;
     return this.#isIsolated && (reach === "none" || reach === "local");
-  }
-
-  get #reportsOffline(): boolean {
-    const { clock, receivers } = this.#deps;
-    const isLong = clock.monoMs() - this.#connectedMs >= ABSENCE_HOLD_MS;
-    return this.#isIsolated && receivers.reach === "local" && isLong;
-  }
-
-  #doubt(member: MemberId, deadmanMs: number): void {
-    const { clock } = this.#deps;
-    this.#doubted.get(member)?.cancel();
-    const doubtMs = ABSENCE_DOUBT_MS + Math.min(deadmanMs, DEADMAN_DOUBT_MAX_MS);
-    const cancel = clock.after(doubtMs, () => this.#doubted.delete(member));
-    this.#doubted.set(member, { sinceMs: clock.monoMs(), deadmanMs, cancel });
-  }
-
-  /** The call precedes the syncs from which the peer learns this member's alerts. */
-  #shareDoubt(peer: MemberId): void {
-    const { delayMs, membership, rpc } = this.#deps;
-    const { localId } = membership.view();
-    if (this.hasReportedOffline) this.#doubt(localId, this.#deadmanMs);
-    this.hasReportedOffline = false;
-    this.#deadmanMs = 0;
-    const { deadmanMs } = this.#doubted.get(localId) ?? {};
-    if (deadmanMs === undefined) return;
-    const request = { payload: { hasReportedOffline: true, deadmanMs }, timeoutMs: delayMs };
-    // If the call fails, the connection is lost, and the next one repeats the call.
-    callPeer(rpc, readStanding, peer, request).catch(() => {});
   }
 
   /** The other members, except those that are known not to run. */
@@ -262,7 +180,6 @@ export class Standing {
   #followLink(peer: MemberId, state: LinkState): void {
     const wasSilent = this.#silent.delete(peer);
     if (state === "lost") this.#silent.add(peer);
-    if (state === "up") this.#shareDoubt(peer);
     if (state === "up" && this.#isIsolated && !this.isReturning) {
       if (this.#hasNoNetwork) this.#begin("offline");
       else if (wasSilent) this.#begin("reconnect");
@@ -283,11 +200,9 @@ export class Standing {
     const { clock, log, receivers, rpc } = this.#deps;
     const [peers, nowMs] = [this.#peers(), clock.monoMs()];
     // A peer counts as silent only after `SILENCE_MAX_MS`, so newer input has outlasted it.
-    if (!this.#isIsolated) {
-      this.#connectedMs = nowMs;
+    if (!this.#isIsolated)
       this.#holdUntilMs =
         nowMs + (nowMs - this.#inputMs < SILENCE_MAX_MS / 2 ? 0 : OFFLINE_HOLD_MS_MAX);
-    }
     this.#isIsolated = peers.length > 0 && peers.every((id) => rpc.links.get(id) !== "up");
     if (receivers.hasReturned && !this.isReturning) this.#begin("offline");
     receivers.watch(this.#isIsolated);
@@ -295,7 +210,6 @@ export class Standing {
       if (nowMs - this.offlineAtMs > PROCESS_PAUSE_MS)
         log.warn("this member reaches neither other members nor its receivers");
       this.offlineAtMs = nowMs;
-      this.hasReportedOffline ||= this.#reportsOffline;
     }
     const current = this.isReturning ? this.#return : undefined;
     if (current === undefined) receivers.release();

@@ -40,7 +40,7 @@ export interface LeasesDeps {
   /** What a rule of this cluster says about the alert, which counts once its sender has stopped. */
   ruleStatus(id: string): "firing" | "resolved" | undefined;
   /** See `ownership/standing.ts`. */
-  readonly standing?: { readonly isInTouch: boolean } | undefined;
+  readonly standing?: { readonly mayReportAbsence: boolean } | undefined;
   /** Never rejects. */
   expired(leases: readonly Lease[]): Promise<void>;
 }
@@ -227,7 +227,8 @@ export class Leases {
     for (const lease of this.#due.splice(0)) {
       if (isOver(lease.id)) this.drop(lease);
       else if (lease.deadline > monoMs) this.#schedule(lease, lease.deadline);
-      else if (this.#deps.standing?.isInTouch === false) this.#schedule(lease, monoMs + 1_000);
+      else if (this.#deps.standing?.mayReportAbsence === false)
+        this.#schedule(lease, monoMs + 1_000);
       else lapsed.push(lease);
     }
     if (lapsed.length > 0) {

@@ -57,7 +57,6 @@ export function openDelivery(
     sync: (peer) => registry.syncForReturn(peer, settings.delayPerMemberMs),
     resumed: () => ownership.resume(),
   });
-  alerts.setDoubtedMembers(() => standing.doubtedMembers);
   const ownership = makeOwnership(parts, standing, startupWaitMs);
   // Its listeners come first, so that nothing is sent between a reconnect and the return.
   registry.add(standing);

@@ -28,7 +28,6 @@ import { type Member, unsupported } from "../member.ts";
 import { zoneOffsetMs } from "../process/machine-zone.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Base } from "./base.ts";
-import type { Delivery } from "./delivery.ts";
 import type { Placement } from "./task-placement.ts";
 
 /** The user-defined functions and their node specs. */
@@ -81,15 +80,9 @@ export function openEngine(
   { config, run, log, overrides, server, store }: Base,
   {
     alerting: { alerts },
-    delivery: { standing },
     member,
     placement: { duties, periods },
-  }: {
-    readonly alerting: Alerting;
-    readonly delivery: Delivery;
-    readonly member: Member;
-    readonly placement: Placement;
-  },
+  }: { readonly alerting: Alerting; readonly member: Member; readonly placement: Placement },
   {
     functions: { udfs, nodes, infos },
     io,
@@ -128,7 +121,6 @@ export function openEngine(
     comparesHosts: config.task["compare-hosts"],
     reportsStaleData: config.alert["report-stale-data"],
     holdsDeadman: config.alert["source-alerts"],
-    deadmanTicked: (intervalMs: number) => standing.recordDeadman(intervalMs),
     ...outside,
     ...io,
     zoneOffsetMs,

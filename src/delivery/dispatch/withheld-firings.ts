@@ -4,7 +4,6 @@
  */
 
 import { eventOf, firingSince, type RaisedEvent } from "#alert/events/event.ts";
-import { isAbsence } from "../decision/doubtful-absence.ts";
 import { due } from "../decision/due.ts";
 import { summarizeLate } from "../decision/late-data/caught-up-events.ts";
 import { RecordSituation } from "../decision/situation.ts";
@@ -19,8 +18,6 @@ export function keepWithheld(context: FullContext, end: RaisedEvent): void {
   if (!registry.reachability.isWithholding || !end.recoverable || end.caughtUpFor) return;
   const before = topics.event(end.topic, end.id);
   if (before === undefined || before.level <= end.level) return;
-  // What was missing has arrived, so this member's own outage is the likely cause of the alert.
-  if (registry.reachability.reach === "local" && isAbsence(end.topic, before)) return;
   const firing = {
     ...unseenFiring(eventOf(end.topic, before), firingSince(before).ms, end),
     receivedMs: Math.min(knownSinceMs(before), context.clock.now().ms),

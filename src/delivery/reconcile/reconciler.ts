@@ -14,7 +14,6 @@ import { CATCH_UP_MS } from "#alert/limits.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
 import type { Completion, SendEnd } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
-import { isDoubtfulAbsence } from "../decision/doubtful-absence.ts";
 import { type Decision, due, isPostponed, type SendReason } from "../decision/due.ts";
 import { explain } from "../decision/explain.ts";
 import { knowsAck, RecordSituation } from "../decision/situation.ts";
@@ -341,7 +340,6 @@ export class Reconciler {
     const { log, progress, topic } = record;
     if (log.handler?.holdsBack(record)) return this.#awaitConnection(record);
     if (progress.retry !== undefined && !isRetry) return false;
-    if (isDoubtfulAbsence(this.#context, record)) return this.#later(record, 0);
     // Any member may pass a pending event to the owners. Other reasons depend on earlier
     // notifications, which only the regular owners know.
     if (reason !== "event" && !log.isFormer && !ownership.isHomeOwner(topic)) {

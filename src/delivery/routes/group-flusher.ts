@@ -10,7 +10,6 @@ import { FLUSH_SKEW_MS, IDLE_TURNS_RETRIED } from "#alertmanager/limits.ts";
 import type { Cancel } from "#lib/clock.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { SendEnd } from "#ownership/contract.ts";
-import { isDoubtfulAbsence } from "../decision/doubtful-absence.ts";
 import { MUTED_RECOVERY, NEVER_NOTIFIED, stopped } from "../decision/explain.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { AlertGroup } from "./alert-groups.ts";
@@ -19,7 +18,7 @@ import { UNSURE } from "./group-entry.ts";
 import { type GroupPlan, planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import { leaveToLegacyOwner } from "./legacy-records.ts";
-import { type GroupTarget, NO_RECOVERIES, type PlannedAlert } from "./planned-alerts.ts";
+import { type GroupTarget, NO_RECOVERIES } from "./planned-alerts.ts";
 import type { RouteGroups } from "./route-groups.ts";
 import { TURN_PREFIX, turnEvent } from "./turn-events.ts";
 
@@ -195,10 +194,8 @@ export class GroupFlusher {
     const plan = planOf(this.#context, target, flushMs);
     this.#traceUnsent(target, plan);
     if (plan.isDue || plan.others.some(({ isNews }) => isNews)) group.isQuiet = false;
-    const isDoubtful = ({ alert, isNews }: PlannedAlert): boolean =>
-      isNews && isDoubtfulAbsence(this.#context, alert);
     if (others.hasLegacyOwner(RULES_TOPIC)) leaveToLegacyOwner(this.#context, record, plan);
-    else if (plan.isDue && (target.handler.holdsBack(record) || plan.sent.some(isDoubtful))) {
+    else if (plan.isDue && target.handler.holdsBack(record)) {
       this.retry(record, RECONCILE_TICK_MS);
       return;
     } else if (plan.isDue) {

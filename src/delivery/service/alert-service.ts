@@ -351,10 +351,6 @@ export class AlertService {
     this.#context.confirmation = confirmation;
   }
 
-  setDoubtedMembers(members: FullContext["doubtedMembers"]): void {
-    this.#context.doubtedMembers = members;
-  }
-
   connectPeers(others: OtherOwners): void {
     this.#context.others = others;
   }

@@ -46,7 +46,6 @@ export const UNCONNECTED_CONTEXT = {
   },
   inhibition: { inhibits: () => false, version: 0 },
   confirmation: { isUnconfirmed: () => false, version: () => 0 },
-  doubtedMembers: () => new Set(),
   routing: {
     hasRoutes: false,
     isRouted: () => false,

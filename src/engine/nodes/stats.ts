@@ -178,13 +178,11 @@ class Stats {
 
   /** Queued points have arrived in time, and a `deadman` must not miss them under overload. */
   #emit(now: Time, dueMs: number): void {
-    const { interval, ungroupedThreshold } = this.#options;
-    if (ungroupedThreshold !== undefined) this.#context.services.deadmanTicked?.(timerMs(interval));
     const hasPiledUp = this.#waiting++ > 0;
     this.#context.afterBacklog((wasOvertaken) => {
       this.#waiting--;
       // An earlier tick has counted the agents' points of this interval, so they would look silent.
-      if (hasPiledUp && wasOvertaken && ungroupedThreshold !== undefined) return;
+      if (hasPiledUp && wasOvertaken && this.#options.ungroupedThreshold !== undefined) return;
       this.#skipped = this.#shouldSkip(dueMs) ? this.#skipped + 1 : 0;
       if (this.#skipped === 0) this.#emitCounts(now);
     });

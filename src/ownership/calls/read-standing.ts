@@ -7,11 +7,6 @@ import { Flag } from "#lib/decoder.ts";
 export const readStanding = defineCall({
   number: 48,
   name: "read-standing",
-  request: Type.Object({
-    /** The caller has reported absences while it was offline, and has just reconnected. */
-    hasReportedOffline: Type.Optional(Type.Boolean()),
-    /** The longest interval of the `deadman` alerts that it may have raised meanwhile. */
-    deadmanMs: Type.Optional(Type.Number()),
-  }),
+  request: Type.Object({}),
   response: Type.Object({ isStale: Flag }),
 });

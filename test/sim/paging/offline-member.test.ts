@@ -1,16 +1,14 @@
 /**
  * A member that reaches only a local receiver cannot tell whether it has lost its network, or is the
- * only survivor.
+ * only survivor. If it has lost its network, what it has missed must page nobody.
  */
 
 import { describe, expect, test } from "bun:test";
-import { ABSENCE_DOUBT_MS, ABSENCE_HOLD_MS } from "#ownership/limits.ts";
 import { repeats } from "#test/support/tier.ts";
 import { Site } from "./site.ts";
 import { TUTORIAL } from "./story.ts";
 
 const [LOCAL, REMOTE] = ["http://127.0.0.2/health", "http://pager.test/health"];
-const HOLD = ABSENCE_HOLD_MS / 1000;
 const ABSENCES = ["JobMissed", "deadman", "member"];
 
 const scriptOf = (interval) => `stream|from().measurement('cpu').groupBy('host')
@@ -62,11 +60,11 @@ async function feed(site, until) {
   }
 }
 
-/** Returns the absences that a member has sent as firing, to the local receiver or to the others. */
-function reported(site, isLocal, { address, member }) {
-  const firing = site.requests.flatMap(({ body, by, url }) => {
+/** Returns the absences that remote receivers have got as firing. */
+function reported(site, { address }) {
+  const firing = site.requests.flatMap(({ body, url }) => {
     const { alerts, message, title } = JSON.parse(body);
-    if ((url === LOCAL) !== isLocal || (isLocal && by !== member)) return [];
+    if (url === LOCAL) return [];
     if (alerts === undefined) return /^(OK|Resolved)/i.test(title) ? [] : `${title} ${message}`;
     return alerts.filter(({ status }) => status === "firing").map((one) => JSON.stringify(one));
   });
@@ -74,60 +72,6 @@ function reported(site, isLocal, { address, member }) {
   const texts = firing.filter((text) => !text.includes(`member ${address} is not`));
   return ABSENCES.filter((name) => texts.some((text) => text.includes(name)));
 }
-
-function loseOthers(site) {
-  const survivor = site.impair("cut", "prometheus", 0);
-  for (const member of site.sim.members) if (member !== site.outage.member) member.crash(true);
-  return survivor;
-}
-
-test("a survivor reports missing jobs, data and members to a local receiver after two minutes", async () => {
-  using site = await siteWith(2);
-  const survivor = loseOthers(site);
-  await site.until(60 + HOLD - 1);
-  expect(reported(site, true, survivor)).toEqual([]);
-  await site.until(60 + HOLD + 20);
-  expect(reported(site, true, survivor)).toEqual(ABSENCES);
-});
-
-test("a survivor's absence alerts reach the remote receivers once they are reachable, even without its peers", async () => {
-  using site = await siteWith(2);
-  const survivor = loseOthers(site);
-  await site.until(400);
-  site.outage.restoreReceivers();
-  await site.until(420);
-  expect(reported(site, false, survivor)).toEqual(ABSENCES);
-});
-
-test("absence alerts that still apply are sent soon after the other member returns", async () => {
-  using site = await siteWith(2);
-  const survivor = loseOthers(site);
-  await site.until(400);
-  for (const member of site.sim.members) member.start();
-  site.outage.heal(1);
-  await site.until(400 + 15 + 20 + ABSENCE_DOUBT_MS / 1000);
-  expect(reported(site, false, survivor)).toEqual(["JobMissed", "deadman"]);
-});
-
-test("a posted alert does not expire on a member that reaches only a local receiver", async () => {
-  using site = await siteWith(2);
-  const endsAt = new Date(site.wallMs + 60_000);
-  await site.request(
-    "/api/v2/alerts",
-    JSON.stringify([{ labels: { alertname: "Disk" }, endsAt }]),
-    {
-      headers: { "content-type": "application/json" },
-    },
-  );
-  site.impair("cut", "prometheus", 0);
-  await site.until(60 + 3 * HOLD);
-  const statuses = site.requests
-    .filter(
-      ({ body, by, url }) => url === LOCAL && by === site.outage.member.index && /Disk/.test(body),
-    )
-    .map(({ body }) => JSON.parse(body).status);
-  expect(statuses).not.toContain("resolved");
-});
 
 describe.each([
   [2, true],
@@ -140,10 +84,9 @@ describe.each([
       using site = await siteWith(members, group);
       const away = site.impair("cut", "prometheus", seed % 2);
       await feed(site, 300 + seed);
-      expect(reported(site, true, away)).toEqual(ABSENCES);
       site.outage.heal(seed);
       await feed(site, 450);
-      expect(reported(site, false, away)).toEqual([]);
+      expect(reported(site, away)).toEqual([]);
       expect((await site.get("alerts/events?min-level=WARNING")).events).toEqual([]);
     },
   );
@@ -162,9 +105,35 @@ test.each(
     site.requests.length = 0;
     const away = site.impair("cut", "prometheus", 1);
     await feed(site, 660 + second);
-    expect(reported(site, true, away)).toContain("deadman");
     site.outage.heal(1);
     await feed(site, 950);
-    expect(reported(site, false, away)).toEqual([]);
+    expect(reported(site, away)).toEqual([]);
   },
 );
+
+test.each(
+  repeats(
+    [true, false].flatMap((group) =>
+      ["killed", "stopped", "stopped after its return"].map((how) => [how, group]),
+    ),
+    3,
+  ),
+)("an offline member that is %s and restarted pages nobody (group: %p)", async (how, group) => {
+  using site = await siteWith(2, group, 60);
+  await feed(site, 240);
+  site.requests.length = 0;
+  const away = site.impair("cut", "prometheus", Number(group));
+  const { member } = site.outage;
+  await feed(site, 420);
+  if (how.endsWith("return")) {
+    site.outage.heal(1);
+    await feed(site, 450);
+  }
+  if (how !== "killed") site.sim.call((server) => server.stop(), member);
+  member.crash(false);
+  if (!how.endsWith("return")) site.outage.heal(1);
+  await feed(site, site.now + 15);
+  await site.start(member);
+  await feed(site, 800);
+  expect(reported(site, away)).toEqual([]);
+});
