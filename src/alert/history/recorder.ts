@@ -85,11 +85,13 @@ export class HistoryRecorder {
   readonly #deps: RecorderDeps;
   /** By topic and event ID. */
   readonly #changes = new Map<string, Map<string, Change>>();
+  readonly #startedMs: number;
   #recovered = 0;
   #sweepAt = HISTORY_RECOVERED_MAX;
 
   constructor(deps: RecorderDeps) {
     this.#deps = deps;
+    this.#startedMs = deps.clock.now().ms;
   }
 
   /**
@@ -184,7 +186,9 @@ export class HistoryRecorder {
   recordAck(ack: Acknowledgement, state: Pick<EventState, "incident" | "time">): void {
     const { topic, id, who, comment, at } = ack;
     const change = this.#find(topic, id);
-    if (change === undefined) this.#deps.addLateAck(ack, firingSince(state));
+    // An older acknowledgement has come with a sync, possibly before the state of a later firing.
+    if (change === undefined && at.ms >= this.#startedMs)
+      this.#deps.addLateAck(ack, firingSince(state));
     if (change === undefined || change.level === OK) return;
     // A member that has learned of this firing from a sync remembers only an earlier one.
     if (isLater(firingSince(state), change.time)) return;
