@@ -183,7 +183,7 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
       alerts: "web3",
       silences: "rule cpu",
       history: "Noisiest alerts",
-      tasks: "Streams from",
+      tasks: 'critical if "value" > 95',
       routes: "Default route",
       receivers: "tickets",
       "morning?past=week": "Pages by rule",

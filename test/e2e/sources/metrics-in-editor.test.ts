@@ -99,7 +99,7 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     const printed = await command.stdout.text();
     mock.answer = answer;
     expect(printed).toStartWith("disks.Full would have alerted once: 1 WARNING\n");
-    expect(printed).toMatch(/^disks.Broken: .*parse error/m);
+    expect(printed).toMatch(/^Error in disks.Broken: .*parse error/m);
     expect(await command.exited).toBe(3);
   });
 
