@@ -4,7 +4,14 @@
  */
 
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { cpus } from "node:os";
 import { dirname, join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
@@ -19,7 +26,7 @@ const MESSAGES = {
   certificate: /^The certificate shop is valid, with 9 days left$/,
   cpu: /^web1 is 2% idle$/,
   disk: /^web1:\S+\/disk is 9\d% full$/,
-  "disk-forecast": /^web1:\S+\/disk will be full in 0\.0 hours$/,
+  "disk-forecast": /^web1:\S+\/disk will be full in 0\.\d hours$/,
   load: /^web1 has a load of \d+$/,
   memory: /^web1 has 5% of its memory available$/,
   "network-errors": /^web1:eth0 has \d+\.\d receive errors per second$/,
@@ -31,8 +38,8 @@ const MESSAGES = {
 };
 const RECIPES = Object.keys(MESSAGES);
 
-/** These windows are shortened, because two of them must pass. */
-const SHORTENED = { "disk-forecast": "10m", "one-per-rack": "5m" };
+/** The windows and delays of these recipes last seconds instead of minutes. */
+const SHORTENED = ["disk-forecast", "one-per-rack"];
 
 const run = (...command) => {
   const { success, stderr } = Bun.spawnSync(command);
@@ -53,7 +60,7 @@ class Host {
 
   constructor() {
     mkdirSync(this.disk);
-    run("mount", "-t", "tmpfs", "-o", "size=10m", "tmpfs", this.disk);
+    run("mount", "-t", "tmpfs", "-o", "size=100m", "tmpfs", this.disk);
     const timer = setInterval(() => this.#count(), 500);
     undo.push(() => {
       clearInterval(timer);
@@ -99,11 +106,13 @@ class Host {
     this.write("proc/loadavg", `${load} ${load} ${load} 1/100 1000\n`);
     this.write("sys/class/hwmon/hwmon0/temp1_input", isBroken ? "91000\n" : "45000\n");
     this.write("shop.pem", readFileSync(this.path(isBroken ? "10.pem" : "90.pem")));
-    if (isBroken) writeFileSync(join(this.disk, "log"), Buffer.alloc(10_200_000, 1));
+    if (isBroken) writeFileSync(join(this.disk, "log"), Buffer.alloc(100_500_000, 1));
     else rmSync(join(this.disk, "log"), { force: true });
   }
 
   #count() {
+    // The forecast fires only for a disk that keeps growing.
+    if (this.#isBroken) appendFileSync(join(this.disk, "log"), Buffer.alloc(2048, 1));
     const counters = this.#counters;
     counters.busy += this.#isBroken ? 49 : 5;
     counters.idle += this.#isBroken ? 1 : 45;
@@ -130,7 +139,7 @@ describe.skipIf(missing !== undefined)("with a real Telegraf", () => {
     host.write("thresholds/db1.yml", "full: 98\n");
     for (const name of RECIPES) {
       const script = readFileSync(`docs/recipes/${name}.tick`, "utf8")
-        .replaceAll(`(${SHORTENED[name]})`, "(10s)")
+        .replaceAll(/\((\d+)m\)/g, SHORTENED.includes(name) ? "($1s)" : "$&")
         .replace("/etc/kapacitor/thresholds", host.path("thresholds"));
       host.write(`${name}.tick`, `${script}.post('${server.webhook.url}')\n`);
       mustRun("kapacitor", "-url", url, "define", name, "-tick", host.path(`${name}.tick`));
