@@ -161,10 +161,12 @@ export class AbsentSeries {
     const absent: [AlertGroup, TrackedSeries][] = [];
     const firing = new Set<string>();
     for (const [known, last] of this.#known) {
+      // A held recovery may still be overruled, and must then be raised again.
       const isResolved =
         known.level === OK &&
         known.publishedLevel === undefined &&
         known.outdatedId === undefined &&
+        known.heldEvents === 0 &&
         known.delay?.isIdle !== false;
       if (isResolved && this.mode !== "fire") this.forget(known);
       else if (!last.isPresent) absent.push([known, last]);

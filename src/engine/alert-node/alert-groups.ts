@@ -148,6 +148,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         const periods = this.#inhibiting?.savePeriods(out) ?? [];
         const warming = this.#warmUp?.save(out) ?? [];
         const { split, single } = this.#saveLines(out);
+        const unpublished = this.#saveUnpublished(out);
+        if (unpublished.length > 0)
+          return [...names, moved, earlier, gone, periods, warming, split, single, unpublished];
         if (split.length + single.length > 0)
           return [...names, moved, earlier, gone, periods, warming, split, single];
         if (warming.length > 0) return [...names, moved, earlier, gone, periods, warming];
@@ -159,14 +162,17 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         const loaded = this.#loaded.splice(0);
         const parts = savedList(saved);
         const before = this.#inherited;
-        const [earlierNames = [], , periods = [], warming = [], split = [], single = []] = parts
+        const [earlierNames = [], , periods = [], ...details] = parts
           .slice(names.length + 1)
           .map((all) => savedList(all).map((one) => savedList(one).map(savedText)));
         this.#restoreRows(periods, from, (known, row) => this.#inhibiting?.loadPeriods(known, row));
-        this.#restoreDetails(loaded, [warming, split, single], from);
+        this.#restoreDetails(loaded, details, from);
         this.#earlier.take([...earlierNames, before], names);
         const isUnchanged = names.every((name, i) => name === before[i]);
-        if (isUnchanged) this.#saveNames = undefined;
+        if (isUnchanged) {
+          this.#saveNames = undefined;
+          this.#restoreRows(details[3] ?? [], from, markUnpublished);
+        }
         const [, ...topics] = isUnchanged ? [] : before;
         const earlier = new Map(
           savedList(parts[names.length] ?? []).map((one) => {
@@ -183,9 +189,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       moving: {
         save: (out) => {
           const { split, single } = this.#saveLines(out);
-          const unpublished = [...this.allocated]
-            .filter(({ heldEvents, isOverruled }) => isOverruled || heldEvents > 0)
-            .map(({ group, isOverruled }) => [out.group(group), isOverruled].map(String));
+          const unpublished = this.#saveUnpublished(out);
           const absences = this.#stopped?.save(out);
           const lists = [this.#warmUp?.save(out), split, single, absences, unpublished];
           return lists.map((rows = []) => rows.filter(([group]) => Number(group) >= 0));
@@ -199,8 +203,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           // The old partition takes a sender that has left for missing, but cannot publish that level.
           this.#restoreRows(lists[4] ?? [], from, (known, [wasOverruled]) => {
             if (wasOverruled === "true") known.delay = undefined;
-            known.outdatedId = known.id;
-            known.isOverruled = true;
+            markUnpublished(known);
           });
         },
       },
@@ -279,6 +282,14 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (this.#restoredLines.size > 0)
       for (const [group, lines] of this.#restoredLines) save(group, lines);
     return { split, single };
+  }
+
+  /** The groups whose level the topics may lack, because its event is held or was overruled. */
+  #saveUnpublished(out: SnapshotWriter): readonly (readonly string[])[] {
+    const rows: string[][] = [];
+    for (const { group, heldEvents, isOverruled } of this.allocated)
+      if (isOverruled || heldEvents > 0) rows.push([out.group(group), isOverruled].map(String));
+    return rows;
   }
 
   #restoreLines(group: Group | undefined, lines: AlertLines): void {
@@ -614,6 +625,12 @@ function hasIdPerGroup(template: string, { definition }: NodeContext): boolean {
   const isInId = (tag: string): boolean =>
     template.includes(`.Tags "${tag}"`) || template.includes(`.Tags.${tag} `);
   return groupedBy(definition)?.every(isInId) === true;
+}
+
+/** The group's next evaluation starts from the topic's level, and raises the event again if needed. */
+function markUnpublished(known: AlertGroup): void {
+  known.outdatedId = known.id;
+  known.isOverruled = true;
 }
 
 function isShared(known: AlertGroup): boolean {
