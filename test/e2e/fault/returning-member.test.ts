@@ -49,6 +49,8 @@ describe.skipIf(netLabProblem() !== undefined)("with two members", () => {
     server = Bun.serve({
       hostname: lab.gateway,
       port: 0,
+      // A connection that is closed during a cut would reset the next request, which is another fault.
+      idleTimeout: 0,
       async fetch(request) {
         const { id, level } = await request.json();
         received.push(`${new URL(request.url).pathname.slice(1)} ${id} ${level}`);

@@ -118,6 +118,7 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
       expect(await field("Summary").inputValue()).toBe("The CPU is busy");
       await check(/Anna (immediately|after 1 s)/, "rule-again");
       await press("Generate script");
+      await field("Summary").waitFor({ state: "detached" });
       await see(/Anna (immediately|after 1 s)/);
       await page.keyboard.press("Control+s");
       await press("Create rule");

@@ -223,7 +223,8 @@ address = "unix://${host.path("relay")}"`,
     await until(
       "each recipe fires",
       () => unmatched().length === 0 || [unmatched(), firing().map(({ message }) => message)],
-      400_000,
+      // A silent host takes up to seven minutes, depending on when in the minute it stops.
+      450_000,
     );
 
     host.setBroken(false);
