@@ -45,7 +45,7 @@ export const AckBody = named("AckBody", {
   comment: maybe(string()),
   "skip-unsent": optional(
     boolean(
-      "Skips unacknowledged alerts that are silenced and have not been sent to anyone, so that they notify when their silence ends.",
+      "Skips unacknowledged alerts that are silenced, inhibited or muted by a time interval, and whose current level has not been sent to anyone. They then notify when the muting ends.",
     ),
   ),
   user: maybe(

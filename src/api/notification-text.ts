@@ -334,9 +334,9 @@ export function sparedNames(answers: Answers): readonly string[] {
   return namesOf(spared).filter((name) => !involved.has(name));
 }
 
-/** Says that a response to several alerts has skipped those that are silenced and were never sent. */
+/** Says that a response to several alerts has skipped those that are muted and were never sent. */
 export function skippedText(count: number): string {
   return count === 1
-    ? "1 silenced alert was never sent and stays unacknowledged. It will notify if it is still firing when its silence ends."
-    : `${count} silenced alerts were never sent and stay unacknowledged. They will notify if they are still firing when their silence ends.`;
+    ? "1 muted alert was never sent at its current severity and stays unacknowledged. It will notify if it is still firing when the muting ends."
+    : `${count} muted alerts were never sent at their current severity and stay unacknowledged. They will notify if they are still firing when the muting ends.`;
 }

@@ -43,7 +43,9 @@ export async function readNotifications<T extends Alert>(
     const ack = asResponse(
       services.acks.of({ topic: alert.topic, id: alert.state.id }, alert.state),
     );
-    const recipients = recipientsOf(byTopic, words);
+    const recipients = withoutCopies(byTopic).map(({ status, topic }) =>
+      recipientOf(topic, status, words),
+    );
     const states = new Set<NotificationState>(recipients.map(({ state }) => state));
     if (ack !== undefined) states.add("acknowledged");
     if (byTopic.get(alert.topic) !== undefined) states.add("no-route");
@@ -56,6 +58,15 @@ export async function readNotifications<T extends Alert>(
     });
   });
   return answers;
+}
+
+/** Returns the statuses of each alert's handlers, in the order of the alerts. */
+export async function readHandlerStatuses(
+  alerts: readonly Alert[],
+  services: Uses,
+): Promise<readonly (readonly HandlerStatus[])[]> {
+  const all = await readStatuses(alerts, services, new TimeSlice(services.clock));
+  return all.map(({ byTopic }) => withoutCopies(byTopic).map(({ status }) => status));
 }
 
 /** Asks an owner of each topic, and follows the alerts into the topics that they are published to. */
@@ -118,7 +129,7 @@ async function readTopic(
   return statuses;
 }
 
-function recipientsOf(byTopic: ByTopic, words: Words): readonly RecipientStatus[] {
+function withoutCopies(byTopic: ByTopic): readonly { topic: string; status: HandlerStatus }[] {
   const all = [...byTopic].flatMap(([topic, statuses = []]) =>
     statuses.map((status) => ({ topic, status })),
   );
@@ -131,9 +142,7 @@ function recipientsOf(byTopic: ByTopic, words: Words): readonly RecipientStatus[
         other.status.handler === status.handler &&
         other.status.method !== undefined,
     );
-  return all
-    .filter((one) => !isCopy(one))
-    .map(({ status, topic }) => recipientOf(topic, status, words));
+  return all.filter((one) => !isCopy(one));
 }
 
 function recipientOf(topic: string, status: HandlerStatus, words: Words): RecipientStatus {

@@ -1,5 +1,7 @@
 /** What one handler has sent about one alert, and what it sends next. */
 
+import type { Level } from "../level.ts";
+
 /** The API explains these states. */
 export type HandlerState =
   | "failed"
@@ -28,6 +30,8 @@ export interface HandlerStatus {
   readonly sentMs?: number | undefined;
   readonly recoveredMs?: number | undefined;
   readonly nextMs?: number | undefined;
+  /** The worst level that was sent. Members of release 1.9.0 and earlier do not report it. */
+  readonly sentLevel?: Level | undefined;
 }
 
 export interface AlertStatus {

@@ -9,12 +9,14 @@ import { type Recorded, recordOf } from "#alert/history/firing-record.ts";
 import { firingsOfAlert } from "#alert/history/firings.ts";
 import type { ActionLog, HistoryReads } from "#alert/history/ports.ts";
 import { evaluationOf } from "#alert/history/trace-merge.ts";
-import { OK } from "#alert/level.ts";
+import { type Level, OK } from "#alert/level.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
 import { reasonCode } from "#alert/traces/trace-reasons.ts";
 
 export interface PastOutcome {
   sentMs?: number;
+  /** The worst level that the alert had when something was sent. */
+  sentLevel?: Level;
   recoveredMs?: number;
   /** The last step that sent, stopped or failed the alert while it was firing, and afterwards. */
   firing?: TraceStep;
@@ -120,6 +122,7 @@ function outcomesIn(evaluations: readonly TraceEvaluation[]): Map<string, PastOu
       const own = outcomes.get(step.handler) ?? {};
       outcomes.set(step.handler, own);
       if (isOutcome(step)) addStep(own, step, level !== OK, isResolved);
+      if (isSent(step) && level > (own.sentLevel ?? OK)) own.sentLevel = level;
     }
   }
   return outcomes;

@@ -93,6 +93,7 @@ export function renderControls(view: OpenView, context: ControlsContext): string
   const hidden = Object.entries({
     seen: seenText(all),
     shown: shownText(view.all, now.ms),
+    ...(skipped.size > 0 && { skipped: skipped.size }),
     browser,
   })
     .map(([name, value]) => `<input type="hidden" name="${name}" value="${value}">`)

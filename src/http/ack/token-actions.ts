@@ -43,8 +43,8 @@ export type TokenResult =
   | { readonly kind: "test" }
   /**
    * `count` alerts were changed, which is 0 if all were acknowledged already. `by` lists the
-   * assignees of all the token's alerts, as person IDs or names. `skipped` alerts are silenced
-   * and were never sent.
+   * assignees of all the token's alerts, as person IDs or names. `skipped` alerts are muted, and
+   * their level was never sent.
    */
   | {
       readonly kind: "acknowledged";
@@ -88,7 +88,10 @@ export async function actOnToken(
   const { skipped } = await withSkipped({ ...view, all: alerts }, claim, services);
   const covered = alerts.filter((one) => !skipped.has(one));
   if (covered.length === 0)
-    return { kind: "refused", error: "the firing alerts are silenced and were never sent" };
+    return {
+      kind: "refused",
+      error: "the firing alerts are muted and were never sent at their current severity",
+    };
   const until =
     action === "snooze"
       ? { ms: nextMorningMs(actor.zone ?? "UTC", services.clock.now().ms), ns: 0 }

@@ -5,7 +5,7 @@ import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { INFO, levelName } from "#alert/level.ts";
 import type { Ack, AckBody } from "#api/acks.ts";
 import { authorOf } from "#auth/author.ts";
-import { silencedUnsent } from "#incidents/links/silenced-unsent.ts";
+import { mutedUnsent } from "#incidents/links/muted-unsent.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
@@ -67,7 +67,7 @@ async function unsentAmong(
       return state ? { name, topic, state } : [];
     });
   });
-  const unsent = await silencedUnsent((await Promise.all(located)).flat(), services);
+  const unsent = await mutedUnsent((await Promise.all(located)).flat(), services);
   return new Set([...unsent].map(({ name }) => name));
 }
 

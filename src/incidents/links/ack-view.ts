@@ -338,6 +338,14 @@ export async function notificationsOf(
   alerts: readonly Located[],
   services: Uses & OncallFeature,
 ): Promise<readonly AlertNotifications[]> {
+  return [...(await readNotifications(await withNodes(alerts, services), services)).values()];
+}
+
+/** Adds the topics of the alert nodes whose own handlers get each alert. */
+export async function withNodes(
+  alerts: readonly Located[],
+  services: Uses & OncallFeature,
+): Promise<readonly (Located & { readonly nodes: readonly string[] })[]> {
   const tasks = new Set(alerts.flatMap(({ state }) => state.task || []));
   const ofTasks = [...tasks].map((task) =>
     findAlerts({ minLevel: INFO, pattern: `*:${task}:*` }, () => true, services),
@@ -345,9 +353,8 @@ export async function notificationsOf(
   const twins = Map.groupBy((await Promise.all(ofTasks)).flat(), ({ state }) =>
     JSON.stringify([state.shownIn, state.id]),
   );
-  const listed = alerts.map(({ state, topic }) => {
+  return alerts.map(({ state, topic }) => {
     const nodes = twins.get(JSON.stringify([topic, state.id]))?.map((one) => one.topic) ?? [];
     return { topic, state, nodes };
   });
-  return [...(await readNotifications(listed, services)).values()];
 }

@@ -100,6 +100,7 @@ const Status = Type.Object({
   sentMs: Type.Optional(Type.Number()),
   recoveredMs: Type.Optional(Type.Number()),
   nextMs: Type.Optional(Type.Number()),
+  sentLevel: Type.Optional(LevelSchema),
 });
 
 const Statuses = Type.Object({

@@ -49,7 +49,7 @@ function* batchesOf(alerts: readonly AlertId[]): Generator<AckBody["alerts"]> {
 interface Outcome {
   /** The addresses of topic owners that could not be reached. */
   readonly unreached: readonly string[];
-  /** The number of alerts that were skipped because they are silenced and were never sent. */
+  /** The number of alerts that were skipped because they are muted and were never sent. */
   readonly skipped: number;
 }
 
@@ -66,7 +66,7 @@ async function postChange(alerts: readonly AlertId[], change: Change): Promise<O
 
 const SKIP_UNSENT: Change = { "skip-unsent": true };
 
-/** Only the row of a single alert responds to a silenced alert that nobody has been sent. */
+/** Only the row of a single alert responds to a muted alert that nobody has been sent. */
 const scopeOf = (among: readonly AlertId[]): Change => (among.length > 1 ? SKIP_UNSENT : {});
 
 async function endOf({ ms }: Snooze, user: string): Promise<Change> {

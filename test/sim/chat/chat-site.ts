@@ -2,13 +2,14 @@
 
 import { spyOn } from "bun:test";
 import { eventOf } from "#alert/events/event.ts";
-import { type Level, levelName } from "#alert/level.ts";
+import { INFO, type Level, levelName } from "#alert/level.ts";
 import { readButton } from "#handlers/chat/buttons.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { slack } from "#handlers/kinds/slack.ts";
 import { telegram } from "#handlers/kinds/telegram.ts";
 import { createAckHandler } from "#http/ack/ack-route.ts";
-import { actOnToken } from "#http/ack/token-actions.ts";
+import { actOnToken, type TokenResult } from "#http/ack/token-actions.ts";
+import { mutedUnsent } from "#incidents/links/muted-unsent.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { chatSections } from "#test/e2e/chat/chat-lab.ts";
@@ -143,10 +144,20 @@ ${chatSections(this.slack, this.telegram)}`);
     }
   }
 
-  click(data: string, who = "anna", member = -1): void {
+  click(data: string, who = "anna", member = -1): TokenResult {
     const { action, token } = readButton(data);
     const actor = { who, isVerified: true, source: "test" };
-    this.call((server) => actOnToken(token, action, actor, servicesOf(server)), member);
+    return this.call((server) => actOnToken(token, action, actor, servicesOf(server)), member);
+  }
+
+  /** Returns the IDs of the alerts that a response to all alerts would skip. */
+  mutedUnsent(): string[] {
+    return this.call(async (server) => {
+      const services = servicesOf(server);
+      const states = await services.topicReads.events(TOPIC, INFO);
+      const alerts = states.map((state) => ({ topic: TOPIC, state }));
+      return [...(await mutedUnsent(alerts, services))].map(({ state }) => state.id);
+    });
   }
 
   /** Opens the acknowledgement page of a button's token, or submits its form. Returns the HTML. */

@@ -1,7 +1,7 @@
 /** A response does not cover an alert that nobody has seen, so that alert still pages. */
 
 import { expect, test } from "bun:test";
-import { CRITICAL } from "#alert/level.ts";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { repeats } from "#test/support/tier.ts";
 import { ChatSite, TOPIC } from "./chat-site.ts";
 
@@ -94,7 +94,7 @@ test.each([
     const link = site.seen(ANNA)[0].buttons.Acknowledge;
     const page = site.visit(link);
     expect(page).toContain("Acknowledge all 2");
-    expect(page).toContain("1 silenced alert was never sent");
+    expect(page).toContain("1 muted alert was never sent");
     expect(page).toContain(
       "1 of 3 alerts is silenced already. Silence mutes only the other 2, of disk,",
     );
@@ -146,3 +146,131 @@ test.each([false, true])(
     expect(acknowledged(site, hosts(3))).toEqual(hosts(3));
   },
 );
+
+const CHAT = "Cops";
+
+/** The receiver pages a rota and posts to a channel. `outage-HOST` inhibits the host's other alerts. */
+const MUTING_ROUTES = `route:
+  receiver: none
+  group_by: [alertname]
+  group_wait: 5s
+  group_interval: 30s
+  routes:
+    - {matchers: [host = nightly], receiver: ops, mute_time_intervals: [always]}
+    - {matchers: [alertname = disk], receiver: ops}
+time_intervals: [{name: always, time_intervals: [{weekdays: ["sunday:saturday"]}]}]
+inhibit_rules:
+  - {source_matchers: [alertname = outage], target_matchers: [alertname = disk], equal: [host]}
+  - source_matchers: [alertname = repair]
+    target_matchers: [alertname = disk, severity = critical]
+    equal: [host]
+receivers:
+  - name: none
+  - name: ops
+    rota_configs: [{rota: ops, next: 3m, group: true}]
+    service_configs: [{kind: slack, options: {channel: "#ops"}}]`;
+
+const MUTINGS = {
+  silence: (site: ChatSite) => silence(site, "db2", 120_000),
+  inhibition: (site: ChatSite) => site.raise("outage", CRITICAL, "db2"),
+  "inhibition of critical alerts": (site: ChatSite) => site.raise("repair", CRITICAL, "db2"),
+};
+
+function endInhibitions(site: ChatSite): void {
+  for (const rule of ["outage", "repair"]) site.raise(rule, OK, "db2");
+}
+
+/** Returns the form that "Acknowledge all" submits. */
+function formOf(page: string): Record<string, string> {
+  const hidden = page.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g);
+  return { ...Object.fromEntries(hidden.map(([, name, value]) => [name, value])), do: "take all" };
+}
+
+const LEVELS = { nothing: OK, warning: WARNING, critical: CRITICAL };
+
+test.each(
+  Object.keys(MUTINGS).flatMap((muting) =>
+    [
+      ["nothing", "critical", "skips"],
+      ["warning", "critical", "skips"],
+      ["warning", "warning", "covers"],
+      ["critical", "critical", "covers"],
+      ["critical", "warning", "covers"],
+    ].flatMap(([sent, current, verb]) =>
+      repeats(["one server", "a restarted server", "three members"]).map((setup) => [
+        muting,
+        verb,
+        current,
+        sent,
+        setup,
+      ]),
+    ),
+  ),
+)(
+  "during the %s, a link %s a %s alert of which %s was sent (%s)",
+  async (muting, verb, current, sent, setup) => {
+    using site = new ChatSite(1, setup === "three members" ? 3 : 1, MUTING_ROUTES);
+    site.raise("disk", CRITICAL, "db0", "db1");
+    site.raise("disk", LEVELS[sent], "db2");
+    await site.pass(10_000);
+    const link = site.seen(ANNA)[0].buttons.Acknowledge;
+    MUTINGS[muting](site);
+    site.raise("disk", LEVELS[current], "db2");
+    await site.pass(40_000);
+    if (setup === "a restarted server") await site.restart(0);
+    expect(site.seen(CHAT)).not.toBeEmpty();
+    const response = site.visit(link, formOf(site.visit(link)));
+    expect(acknowledged(site, hosts(3))).toEqual(hosts(verb === "skips" ? 2 : 3));
+    // After a restart, a link does not list an inhibited alert that its receiver has never got.
+    const isListed = !(muting !== "silence" && sent === "nothing" && setup.includes("restarted"));
+    expect(response.includes("disk-db2")).toBe(isListed);
+    expect(response.includes("1 muted alert was never sent")).toBe(isListed && verb === "skips");
+    await site.pass(40_000);
+    const pages = () => site.seen(ANNA).filter(({ text }) => text.includes("db2")).length;
+    const before = pages();
+    endInhibitions(site);
+    await site.pass(90_000);
+    expect(pages() > before).toBe(verb === "skips");
+  },
+  60_000,
+);
+
+test("a button skips a warning of its message that has become critical during a silence", async () => {
+  using site = new ChatSite(1, 1, ROUTES);
+  site.raise("disk", WARNING, ...hosts(3));
+  await site.pass(10_000);
+  const button = site.seen(ANNA)[0].buttons.Acknowledge;
+  silence(site, "db2", 120_000);
+  site.raise("disk", CRITICAL, "db2");
+  await site.pass(10_000);
+  expect(site.click(button)).toMatchObject({ count: 2, skipped: 1 });
+  expect(acknowledged(site, hosts(3))).toEqual(hosts(2));
+});
+
+test("skip-unsent skips an alert that a time interval mutes, but not one that waits for its group", async () => {
+  using site = new ChatSite(1, 1, MUTING_ROUTES);
+  site.raise("disk", CRITICAL, "db0", "nightly");
+  await site.pass(10_000);
+  site.raise("disk", CRITICAL, "db1");
+  await site.pass(1_000);
+  expect(site.mutedUnsent()).toEqual(["disk-nightly"]);
+});
+
+test.each([
+  ["skips an alert whose inhibition has ended since it was opened", true],
+  ["covers an alert that waits for its group, beside an inhibited one", false],
+])("an acknowledgement form %s", async (_, ends) => {
+  using site = new ChatSite(1, 1, MUTING_ROUTES.replace("30s", "2m"));
+  site.raise("outage", CRITICAL, "db2");
+  site.raise("disk", CRITICAL, "db0", "db2", ...(ends ? ["db1"] : []));
+  await site.pass(10_000);
+  site.raise("disk", CRITICAL, "db1");
+  await site.pass(1_000);
+  const link = site.seen(ANNA)[0].buttons.Acknowledge;
+  const page = site.visit(link);
+  expect(page).toContain("Acknowledge all 2");
+  if (ends) endInhibitions(site);
+  await site.pass(5_000);
+  site.visit(link, formOf(page));
+  expect(acknowledged(site, hosts(3))).toEqual(hosts(2));
+});

@@ -17,15 +17,21 @@ export function* actOnWhatWasShown(history) {
   }
 }
 
-/** A link skips a silenced alert that was never sent, so that it pages when its silence ends. */
-export function* skipSilencedUnsent(history) {
+/** A link skips a muted alert whose level was never sent, so that it pages when the muting ends. */
+export function* skipMutedUnsent(history) {
   for (const [i, { at, hosts, step }] of history.states.entries()) {
     for (const host of step.kind === "ack" ? ALL_HOSTS : []) {
       const before = history.states[i - 1].hosts[host];
-      const isSent = (one) => one.at <= at && one.covers.includes(host);
+      const isSent = (one) =>
+        one.at <= at && one.covers.includes(host) && !(one.level < before.level);
       const wasSent = [...history.messages, ...history.alarms].some(isSent);
-      if (hosts[host].ack?.at === at && !before.ack && before.isSilenced && !wasSent)
-        yield { to: step.who, hosts: [host], at, problem: "has acknowledged the silenced" };
+      if (
+        hosts[host].ack?.at === at &&
+        !before.ack &&
+        (before.isSilenced || before.isInhibited) &&
+        !wasSent
+      )
+        yield { to: step.who, hosts: [host], at, problem: "has acknowledged the muted" };
     }
   }
 }

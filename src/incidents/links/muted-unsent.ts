@@ -1,0 +1,65 @@
+/**
+ * Finds the alerts that a response to several alerts skips. A muted alert whose level was never
+ * sent must page somebody when the muting ends, and an acknowledgement would prevent that.
+ *
+ * This implements the rule "Act on what was shown" of `docs/paging.md` for muted alerts.
+ */
+
+import type { HandlerStatus } from "#alert/handlers/handler-status.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
+import type { RouteReads } from "#alertmanager/incident-group.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import type { Time } from "#lib/time.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
+import type { SilenceFeature } from "#silences/feature.ts";
+import type { AlertFeature } from "../feature.ts";
+import { readHandlerStatuses } from "../notifications.ts";
+import { beganAt, type Located, withNodes } from "./ack-view.ts";
+import { silenceOptions } from "./silencing.ts";
+
+type Uses = Runtime & AlertFeature & HistoryFeature & OncallFeature & RouteReads & SilenceFeature;
+
+/** The page from which a form was submitted. */
+export interface ShownPage {
+  readonly at: Time;
+  /** How many alerts the page has promised to skip. */
+  readonly skipped: number;
+}
+
+const isMuting = ({ state }: HandlerStatus): boolean =>
+  state === "silenced" || state === "inhibited" || state === "muted";
+
+/**
+ * An alert counts as unsent if no member can say what was sent. Acknowledged alerts are not returned.
+ * An alert that the `page` has promised to skip is skipped even if its muting has ended since.
+ */
+export async function mutedUnsent<T extends Located>(
+  alerts: readonly T[],
+  services: Uses,
+  page?: ShownPage,
+): Promise<ReadonlySet<T>> {
+  const open = alerts.filter(
+    ({ state, topic }) => services.acks.of({ topic, id: state.id }, state) === undefined,
+  );
+  const statuses = await readHandlerStatuses(await withNodes(open, services), services);
+  const unsent = open
+    .map((alert, i) => ({ alert, handlers: statuses[i] ?? [] }))
+    .filter(({ alert, handlers }) => !handlers.some((one) => hasSentLevel(one, alert)));
+  const silencesOf = [
+    silenceOptions(services),
+    ...(page ? [silenceOptions(services, page.at)] : []),
+  ];
+  const muted = unsent.filter(
+    ({ alert, handlers }) =>
+      handlers.some(isMuting) || silencesOf.some((of) => of(alert).until !== undefined),
+  );
+  // Past inhibitions are not recorded, so any unsent alert may be one that the page has skipped.
+  const listed = muted.filter(({ alert }) => page && beganAt(alert).ms < page.at.ms);
+  const skipped = page && listed.length < page.skipped ? unsent : muted;
+  return new Set(skipped.map(({ alert }) => alert));
+}
+
+/** Whoever has got a worse level knows of the alert too. */
+function hasSentLevel({ sentLevel, sentMs }: HandlerStatus, { state }: Located): boolean {
+  return sentMs !== undefined && (sentLevel ?? state.level) >= state.level;
+}
