@@ -37,10 +37,13 @@ export const QUEUES_SWEEP_AT = 256;
 export const FAILURES_LOG_MS = 60_000;
 
 /**
- * How long a failure stays visible after another member has sent the event. A member that fails
- * every time thus stays unhealthy, while a single failure clears.
+ * How long a repeated failure stays visible after another member has sent the event. A member that
+ * fails every time thus stays unhealthy.
  */
 export const OWN_FAILURE_MS = 120_000;
+
+/** Failures within this time count as one, because one reset connection can end several requests. */
+export const ONE_FAILURE_MS = 1_000;
 
 /**
  * After this many consecutive failures, a handler's queued notifications fail without an attempt.

@@ -8,7 +8,7 @@
 import type { AlertEvent } from "#alert/events/event.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import { FAILURES_LOG_MS, OWN_FAILURE_MS } from "../limits.ts";
+import { FAILURES_LOG_MS, ONE_FAILURE_MS, OWN_FAILURE_MS } from "../limits.ts";
 
 type FailedEvent = Pick<AlertEvent, "id">;
 
@@ -18,6 +18,8 @@ export class HandlerHealth {
   /** The reason why the last attempt failed. */
   #reason = "";
   #failedAt = Number.NEGATIVE_INFINITY;
+  /** The first failure since the receiver last responded to this member. */
+  #firstFailedAt: number | undefined;
   /** The events that this member has failed to send. */
   #tried: WeakSet<FailedEvent> | undefined;
   /** True if another member has sent an event that this member failed to send. */
@@ -46,19 +48,22 @@ export class HandlerHealth {
 
   worked(): void {
     this.#reason = "";
+    this.#firstFailedAt = undefined;
   }
 
   /**
    * Another member has sent an event, so the receiver is up, although this member may not reach it.
+   * Only a repeated failure shows that, because any connection can be reset once.
    */
   sentElsewhere(event: FailedEvent): void {
-    if (this.#tried?.has(event)) this.#isOwnFailure = true;
+    const isRepeated = this.#failedAt - (this.#firstFailedAt ?? Infinity) >= ONE_FAILURE_MS;
+    if (isRepeated && this.#tried?.has(event)) this.#isOwnFailure = true;
     else this.#reason = "";
   }
 
   /** Records that the receiver is throttling. */
   slowed(reason: string, waiting: number): void {
-    this.#reason = "";
+    this.worked();
     const now = this.#clock.monoMs();
     if (now - this.#slowedAt < FAILURES_LOG_MS) return;
     this.#slowedAt = now;
@@ -72,6 +77,7 @@ export class HandlerHealth {
   ): void {
     this.#reason = error;
     this.#failedAt = this.#clock.monoMs();
+    this.#firstFailedAt ??= this.#failedAt;
     this.#tried ??= new WeakSet();
     this.#tried.add(event);
     this.#isOwnFailure = false;

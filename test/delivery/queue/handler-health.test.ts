@@ -58,8 +58,21 @@ test("a handler stays unhealthy on a member whose own sends keep failing, even w
     health.failed(event, "no route");
     health.sentElsewhere(event);
     clock.advance(OWN_FAILURE_MS / 2);
-    expect(health.reason).toBe("no route");
+    expect(health.reason).toBe(i === 0 ? "" : "no route");
   }
   clock.advance(OWN_FAILURE_MS / 2);
   expect(health.reason).toBe("");
+});
+
+test("a reset connection that ends several requests is forgotten once a peer has sent, each time", () => {
+  const { clock, health } = opened();
+  for (let i = 0; i < 3; i++) {
+    const events = [{ id: "a" }, { id: "b" }];
+    for (const event of events) health.failed(event, "connection reset");
+    expect(health.reason).toBe("connection reset");
+    for (const event of events) health.sentElsewhere(event);
+    expect(health.reason).toBe("");
+    clock.advance(OWN_FAILURE_MS);
+    health.worked();
+  }
 });

@@ -99,6 +99,8 @@ export class Chain {
   /** The members that get no points or posts, and those that cannot reach the receivers. */
   readonly unfed = new Set<number>();
   readonly firewalled = new Set<number>();
+  /** Adds the member that makes the next request to `firewalled`. */
+  failsNextSender = false;
   readonly receivers = { pager: "up", chat: "up" };
   /** It takes effect with a member's next start. */
   hasSources = true;
@@ -251,10 +253,15 @@ ${more}`;
     const { boot, index } = member;
     const send = (name: string, { event }, signal: AbortSignal) => {
       const { promise, resolve } = Promise.withResolvers();
+      if (this.failsNextSender) this.firewalled.add(index);
+      this.failsNextSender = false;
       const state = this.firewalled.has(index) ? "down" : this.receivers[name];
       signal.addEventListener("abort", () => resolve({ kind: "retry", error: "timed out" }));
       if (!member.runs(boot) || state === "hangs") return promise;
-      if (state === "up") for (const alert of event.groupNotification.alerts) this.#accept(alert);
+      if (state === "up") {
+        if (event.groupNotification === undefined) this.note(event.message);
+        else for (const alert of event.groupNotification.alerts) this.#accept(alert);
+      }
       const failure = { kind: state === "rejects" ? "rejected" : "retry", error: `it ${state}` };
       clock.after(20, () => resolve(state === "up" ? SENT : failure));
       return promise;
