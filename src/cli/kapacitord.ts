@@ -161,6 +161,11 @@ const quoted = (text: string): string => JSON.stringify(text);
 
 async function config(args: Parsed<typeof CONFIG_ARGS>, shell: DaemonShell): Promise<number> {
   const checked = args.check;
+  // Scripts may pass a file already, so it is not an error.
+  for (const file of args.rest)
+    shell.err(
+      `config: ignoring the argument ${quoted(file)}; use -config FILE to read a file, or -check FILE to check it\n`,
+    );
   if (checked !== undefined) return check(checked, args, shell);
   try {
     const path = findConfigFile(args.config, shell.environment);

@@ -242,6 +242,15 @@ describe("config", () => {
     expect((await kapacitord(["config", "-config", "/dev/null"])).err).toBe("");
   });
 
+  test("says that it ignores a file without a flag, and still prints the defaults", async () => {
+    const path = file("k.conf", `hostname = "own"`);
+    expect(await kapacitord(["config", path])).toEqual({
+      code: 0,
+      out: (await kapacitord(["config"])).out,
+      err: `config: ignoring the argument "${path}"; use -config FILE to read a file, or -check FILE to check it\n`,
+    });
+  });
+
   test("a malformed file is one line and exit 1", async () => {
     const path = file("k.conf", "[http]\nport = 1");
     const ran = await kapacitord(["config", "-config", path]);
