@@ -48,6 +48,7 @@ import { TaskMaster, type TaskMasterOptions } from "./runtime/task-master.ts";
 import {
   failureOf,
   noDataReasonOf,
+  queriedSourcesOf,
   queryProblemsOf,
   sourceErrorOf,
   sourcesOf,
@@ -356,6 +357,10 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
 
   queryProblems(): Iterable<QueryProblem> {
     return queryProblemsOf(this.#master.unsettled());
+  }
+
+  queriedSources(): ReadonlySet<string> {
+    return queriedSourcesOf(this.#master.tasks());
   }
 
   sources(task: string): readonly string[] {

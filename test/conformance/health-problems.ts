@@ -41,7 +41,11 @@ const omissions = (kind) => omissionIssues({ omissions: () => [HANDLER] }, kind,
 function sourceCheck(problems) {
   const none = () => [];
   const deps = { entries: none, silentSenders: none, down: none, busy: none, problems: none };
-  return new SourceCheck({ ...deps, ...problems }, { hasSourceAlerts: true, lastingMs: 0 });
+  const queried = () => new Set([SOURCE.id]);
+  return new SourceCheck(
+    { ...deps, queried, ...problems },
+    { hasSourceAlerts: true, lastingMs: 0 },
+  );
 }
 
 function rejections(subject) {

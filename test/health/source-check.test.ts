@@ -21,6 +21,7 @@ function issuesOf(hasSourceAlerts: boolean, isDown: boolean) {
     down: () => (isDown ? [{ source, problem: "refused" }] : []),
     busy: () => [],
     problems: () => problems,
+    queried: () => new Set([source.id]),
   };
   const check = new SourceCheck(deps, { hasSourceAlerts, lastingMs: 0 });
   const sent = check.check(0);

@@ -354,6 +354,7 @@ function sourceCheck({ base, cluster, engine, tasks }: MonitoredComponents): Sou
     down: () => engine.outside.runner.checkSources(),
     busy: () => engine.outside.runner.busySources(),
     problems: () => engine.engine.queryProblems(),
+    queried: () => engine.engine.queriedSources(),
     silentSenders: () => tasks.receivedAlerts.silentSenders(),
     member: () =>
       cluster.membership.view().members.length > 1 ? localMember(cluster).name : undefined,

@@ -63,6 +63,11 @@ export function sourcesOf({ pipeline }: Task): readonly string[] {
   return [...new Set(pipeline.nodes.flatMap(({ query }) => query?.source()?.title ?? []))];
 }
 
+export function queriedSourcesOf(tasks: Iterable<Task>): ReadonlySet<string> {
+  const nodes = [...tasks].flatMap(({ pipeline }) => pipeline.nodes);
+  return new Set(nodes.flatMap(({ query }) => query?.source()?.id ?? []));
+}
+
 export function* queryProblemsOf(tasks: Iterable<Task>): Generator<QueryProblem> {
   for (const { definition, id, pipeline } of tasks) {
     if (definition.type !== "batch") continue;

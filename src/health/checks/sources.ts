@@ -52,6 +52,8 @@ export interface SourceCheckDeps {
   /** The sources whose rules run less often, because their queries wait for connections. */
   busy(): readonly { readonly source: SourceName; readonly waitedMs: number }[];
   problems(): Iterable<QueryProblem>;
+  /** The IDs of the sources of the running rules. It visits every task. */
+  queried(): ReadonlySet<string>;
   /** The number of held alerts of each sender that posts nothing, by the sender's origin. */
   silentSenders(): ReadonlyMap<string, number>;
   /** The name of this member, if the cluster has others. */
@@ -68,6 +70,8 @@ export class SourceCheck {
   readonly #deps: SourceCheckDeps;
   readonly #settings: SourceCheckSettings;
   readonly #debouncer = new Debouncer();
+  /** When each source that is down or busy last had a rule. */
+  #queriedMs: ReadonlyMap<string, number> = new Map();
   /** The number of sources whose issue had lasted for `lastingMs` at the last check. */
   downCount = 0;
   /** The issues of `degradedSources` at the last check. */
@@ -84,7 +88,14 @@ export class SourceCheck {
     const problems = [...this.#deps.problems()];
     const rules = Map.groupBy(problems, ({ source }) => source?.id);
     const issues = new Map(this.#senderIssues().map((issue) => [issue.name, issue]));
-    for (const { source, problem } of this.#deps.down()) {
+    const [down, busy] = [this.#deps.down(), this.#deps.busy()];
+    this.#recordQueried(
+      [...down, ...busy].map(({ source }) => source.id),
+      nowMs,
+    );
+    const isQueried = ({ source }: { source: SourceName }): boolean =>
+      this.#queriedMs.has(source.id);
+    for (const { source, problem } of down.filter(isQueried)) {
       const outage = describeOutage(namesOf(rules.get(source.id)), this.#deps.member?.());
       issues.set(source.id, this.#issueOf(source, `${outage}: ${problem}`));
     }
@@ -92,9 +103,20 @@ export class SourceCheck {
     const added = [...rules].flatMap(([id = "", some]) =>
       issues.has(id) ? [] : [...this.#partialIssue(some), ...periodIssue(some)],
     );
-    added.push(...this.#deps.busy().map(({ source, waitedMs }) => busyIssue(source, waitedMs)));
+    added.push(
+      ...busy.filter(isQueried).map(({ source, waitedMs }) => busyIssue(source, waitedMs)),
+    );
     this.degradedIssues = added;
     return [...issues.values()];
+  }
+
+  /** A source counts for `lastingMs` after its last rule has stopped, so a reload resolves nothing. */
+  #recordQueried(ids: readonly string[], nowMs: number): void {
+    const queried = ids.length > 0 ? this.#deps.queried() : undefined;
+    const times = ids.map(
+      (id) => [id, queried?.has(id) ? nowMs : (this.#queriedMs.get(id) ?? -Infinity)] as const,
+    );
+    this.#queriedMs = new Map(times.filter(([, ms]) => nowMs - ms <= this.#settings.lastingMs));
   }
 
   #senderIssues(): readonly HealthIssue[] {

@@ -110,6 +110,7 @@ export class Site {
       down: () => this.#adapters[member.index].runner.checkSources(),
       busy: () => this.#adapters[member.index].runner.busySources(),
       problems: () => serverOf(member).engine.queryProblems(),
+      queried: () => serverOf(member).engine.queriedSources(),
     };
     const check = new SourceCheck(deps, { lastingMs: 0, hasSourceAlerts: true });
     return [...check.check(0), ...check.degradedIssues];

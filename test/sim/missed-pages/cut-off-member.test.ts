@@ -116,3 +116,41 @@ test("a rule that briefly exceeds its alert limit raises a health alert, which t
   ]);
   expect(state()).toBe("working");
 });
+
+function duringOutage(members: number): Chain {
+  const settings = "source-alerts = true";
+  const chain = new Chain({ kind: "sql", members, seed: 1, hasHealthRoute: true, settings });
+  globalThis.fetch = (url, init) => chain.respond(url, init);
+  chain.start();
+  chain.run(2);
+  chain.fleet.server = "down";
+  chain.run(4);
+  return chain;
+}
+
+const outageStates = (chain: Chain) =>
+  sent(chain, "cannot be queried").map((line) => line.split(" ")[1]);
+
+test.each([1, 3])(
+  "a database's health alert resolves when its last rule is deleted (%i members)",
+  (members) => {
+    const chain = duringOutage(members);
+    chain.call(({ tasks }) => tasks.tasks.delete("watch"));
+    chain.run(4);
+    expect(outageStates(chain)).toEqual(["firing"]);
+    chain.call(({ tasks }) => tasks.tasks.delete("rule"));
+    chain.run(4);
+    expect(outageStates(chain)).toEqual(["firing", "resolved"]);
+    expect(chain.failedBeats).toBeEmpty();
+  },
+);
+
+test("a database's health alert keeps firing while its last rule is reloaded", () => {
+  const chain = duringOutage(1);
+  chain.call(({ tasks }) => tasks.tasks.delete("watch"));
+  chain.edit({ status: "disabled" });
+  chain.run(2 / 3);
+  chain.edit({ status: "enabled" });
+  chain.run(4);
+  expect(outageStates(chain)).toEqual(["firing"]);
+});
