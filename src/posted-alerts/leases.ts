@@ -1,9 +1,10 @@
 /**
  * Keeps the leases of all firing posted alerts, and finds those that have expired.
  *
- * An alert that was never repeated ends at its `endsAt`. A repeated alert ends once its sender has
- * been posting for a whole lifetime without it. Until then it is held. A member that is cut off from
- * the majority holds every alert, because the others may still receive it.
+ * An alert that a script posts once ends at its `endsAt`. An alert that is repeated, or comes from a
+ * rule of a sender that repeats, ends once its sender has been posting for a whole lifetime without
+ * it. Until then it is held. A member that is cut off from the majority holds every alert, because
+ * the others may still receive it.
  *
  * A repeat only moves the end of its lease, and the timer is set again when it fires.
  */
@@ -24,7 +25,7 @@ import {
   POSTED_REPEATS_PER_LIFETIME,
   POSTED_TIMER_STEP_MS,
 } from "./limits.ts";
-import { WEBHOOK_SENDER } from "./posted-alert.ts";
+import { type PostedAlert, WEBHOOK_SENDER } from "./posted-alert.ts";
 import type { AlertSender, Senders } from "./senders.ts";
 
 export interface LeasesDeps {
@@ -92,15 +93,21 @@ export class Leases {
   }
 
   /** Applies a post of a firing alert. */
-  renew(id: string, claim: Claim, monoMs: number, hasEnd: boolean): void {
+  renew(id: string, claim: Claim, monoMs: number, alert: PostedAlert): void {
     const { sender } = claim;
+    const hasEnd = alert.ends !== undefined;
     let lease = this.#all.get(id);
     sender.lifetimeMs = claim.deadline - monoMs;
     if (lease === undefined) {
       lease = new Lease(id, claim, sender.lifetimeMs);
+      // Scripts without a `generatorURL` share one sender, and so do all webhooks.
+      const isOfRule = hasEnd && alert.generatorUrl !== "" && alert.status === undefined;
+      lease.isRepeated = isOfRule && sender.traits?.repeats === true;
       this.#all.set(id, lease);
     } else {
-      if (!lease.isAssumed) this.#deps.senders.mark(sender, "repeats");
+      // A retried request has the same end.
+      if (!lease.isAssumed && claim.endsMs > lease.postedEndsMs)
+        this.#deps.senders.mark(sender, "repeats");
       lease.renew(claim, monoMs, hasEnd);
     }
     this.#confirmed(lease);

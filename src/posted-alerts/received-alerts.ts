@@ -412,7 +412,7 @@ export class ReceivedAlerts {
     const revision = revisionOf(id, this.levelOf(alert.labels), alert);
     const lease = this.#leases.get(id);
     if (lease !== undefined && last !== undefined) this.#leases.drop(lease);
-    this.#leases.renew(id, post, post.monoMs, alert.ends !== undefined);
+    this.#leases.renew(id, post, post.monoMs, alert);
     this.#resolved.delete(id);
     const source = { name: sender.name, tags: alert.labels };
     this.#publish(firingEvent(source, revision, { ...timesAfter(last, starts, now), expiry }));
@@ -424,7 +424,7 @@ export class ReceivedAlerts {
     // member has computed the end by its own clock.
     const isSamePost = Math.abs((last.expiry?.atMs ?? 0) - endsMs) < POSTED_APART_MS;
     if (!this.#leases.get(id) && !isSamePost && isPosted(last)) this.#leases.assume(last);
-    this.#leases.renew(id, post, post.monoMs, alert.ends !== undefined);
+    this.#leases.renew(id, post, post.monoMs, alert);
     // The texts of an alert that a rule file raises too are left to that rule.
     if (!isPosted(last) || hasAnnotationsOf(last, alert)) return;
     this.#deps.alerts.revise(RULES_TOPIC, revisionOf(id, last.level, alert));

@@ -317,6 +317,38 @@ test("an alert that was never repeated ends at its endsAt, also across a restart
   expect(site.state("Long").level).toBe(3);
 });
 
+test.each([1, 3])(
+  "%d members hold an alert from its first post if its sender has repeated another one",
+  async (size) => {
+    const sites = cluster(size);
+    await repeatTo(sites, 2);
+    for (const site of sites) await site.end("Down");
+    sites[0].restart();
+    for (const site of sites) await site.hear(["SiteDown"]);
+    await sites[0].wait(60);
+    expect(sites[0].topic.resolved).toEqual(["Down"]);
+    expect([...sites[0].alerts.silentSenders()]).toEqual([["http://prom-1:9090", 1]]);
+    await sites[0].repeat(6, ["Watchdog"]);
+    expect(sites[0].topic.resolved).toEqual(["Down", "SiteDown"]);
+  },
+);
+
+test.each([
+  ["has no generatorURL", { generatorUrl: "" }, 1],
+  ["has no endsAt", { ends: undefined }, 1],
+  ["follows a request that was only retried", {}, 0],
+])("an alert that a script posts once expires if it %s", async (_name, change, movedMinutes) => {
+  const site = new Site();
+  const post = (name: string, minutes: number) =>
+    site.alerts.take([{ ...alertOf(name, { endMs: START_MS + minutes * MINUTE_MS }), ...change }]);
+  await post("Other", 4);
+  await site.wait(1);
+  await post("Other", 4 + movedMinutes);
+  await post("Once", 5);
+  await site.wait(5.5);
+  expect(site.topic.resolved).toContain("Once");
+});
+
 for (const outage of [2, 2.5, 3, 3.5, 4, 10]) {
   test(`after ${outage} minutes without posts, the sender has time to repeat each alert`, async () => {
     const site = new Site();
