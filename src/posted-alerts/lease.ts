@@ -1,6 +1,7 @@
 /** How long the senders of one firing alert vouch for it. */
 
 import type { HeapTimer } from "#lib/timer-heap.ts";
+import { POSTED_GAP_MAX_MS } from "./limits.ts";
 import type { AlertSender } from "./senders.ts";
 
 /** An alert's `endsAt`. Only the deadline decides, so that setting the clock ends no alert. */
@@ -58,6 +59,11 @@ export class Lease {
   silentSender(monoMs: number): AlertSender | undefined {
     const { current } = this.sender;
     return current.isSilent(monoMs) && !this.isSenderActiveElsewhere ? current : undefined;
+  }
+
+  /** True if the alert's sender has moved its end back. A repeat never does, whatever our clock says. */
+  isCutShortBy({ endsMs, sender }: Claim): boolean {
+    return sender === this.sender && endsMs < this.postedEndsMs - POSTED_GAP_MAX_MS;
   }
 
   /** True if `endsMs` was posted before. A recovery keeps its end, but a firing alert's end moves. */

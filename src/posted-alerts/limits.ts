@@ -18,6 +18,9 @@ export const POSTED_HOLD_MS = 24 * 3_600_000;
 /** Posts that arrive closer together than this may have been queued together. */
 export const POSTED_APART_MS = 10_000;
 
+/** How often a member that cannot judge a posted end asks the other members for their time. */
+export const POSTED_PEER_RETRY_MS = 5_000;
+
 /** Expiry times are rounded up to this step, so that alerts share a timer and an RPC. */
 export const POSTED_TIMER_STEP_MS = 250;
 

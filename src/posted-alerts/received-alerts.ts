@@ -20,6 +20,7 @@ import { formatTime, type Time } from "#lib/time.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
 import type { Store } from "#storage/store.ts";
 import { ClusterTime } from "./cluster-time.ts";
+import { DoubtfulEnds } from "./doubtful-ends.ts";
 import { HeldAlerts } from "./held-alerts.ts";
 import type { Claim, Lease } from "./lease.ts";
 import { Leases, type LeasesDeps } from "./leases.ts";
@@ -102,6 +103,7 @@ export class ReceivedAlerts {
   readonly #time: ClusterTime;
   readonly #held: HeldAlerts;
   readonly #leases: Leases;
+  readonly #doubtfulEnds: DoubtfulEnds<Post>;
   readonly #twins: RuleTwins;
   /** The first post that had each resolved alert as firing again. */
   readonly #resolved = new Map<string, LatePost>();
@@ -131,6 +133,11 @@ export class ReceivedAlerts {
       ruleStatus: (id) => this.#ruleStatus(id),
       expired: (leases) => this.#enqueue(() => this.#expire(leases)).catch(() => {}),
     });
+    this.#doubtfulEnds = new DoubtfulEnds({
+      clock,
+      peers,
+      resolve: (take) => this.#enqueue(() => this.#applyDelayed(take())).catch(() => {}),
+    });
   }
 
   /** Starts to watch the alerts that were posted before the restart, or only to other members. */
@@ -148,6 +155,7 @@ export class ReceivedAlerts {
   close(): void {
     this.#cancelSweep?.();
     this.#leases.close();
+    this.#doubtfulEnds.close();
   }
 
   /** Changes whenever an alert becomes unconfirmed, or is confirmed again. */
@@ -266,6 +274,7 @@ export class ReceivedAlerts {
       senders.set(name, sender);
       const [id, endsMs] = [idOf(alert), endOf(alert, now, lifetimeMs)];
       posts.set(id, { id, alert, sender, now, monoMs, endsMs, deadline: monoMs + endsMs - now.ms });
+      this.#doubtfulEnds.delete(id);
       this.lastPostMs = monoMs;
     }
     const news = (await this.#checkWithPeers([...posts.values()])).filter(
@@ -297,8 +306,8 @@ export class ReceivedAlerts {
       // A repeat that has waited in the socket until its end looks like a recovery.
       if (wasPaused && post.endsMs > lease.postedEndsMs) delayed.add(post);
       // So does every repeat if this member's clock is ahead, and no other member corrects it.
-      const isLongPast = post.endsMs < post.now.ms - POSTED_GAP_MAX_MS;
-      if (post.endsMs > post.now.ms ? beginsAfter(post, lease) : delayed.has(post) || isLongPast)
+      const mayRepeat = post.endsMs < post.now.ms - POSTED_GAP_MAX_MS && !lease.isCutShortBy(post);
+      if (post.endsMs > post.now.ms ? beginsAfter(post, lease) : delayed.has(post) || mayRepeat)
         doubtful.set(post, lease);
     }
     if (doubtful.size === 0) return posts;
@@ -311,7 +320,16 @@ export class ReceivedAlerts {
       if (!isMinority || lease.isKnownEnd(post.endsMs)) return true;
       const { lifetimeMs } = lease;
       lease.extend({ endsMs: post.now.ms + lifetimeMs, deadline: monoMs + lifetimeMs });
+      this.#doubtfulEnds.add(post);
       return false;
+    });
+  }
+
+  /** Applies recoveries that have waited for a peer, unless their alert has fired since. */
+  #applyDelayed(posts: readonly Post[]): Promise<void> {
+    return inBatches(posts, async (post) => {
+      const last = await this.read(post.id);
+      if (last !== undefined && dataTimeOf(last).ms <= post.now.ms) this.#apply(post, last);
     });
   }
 

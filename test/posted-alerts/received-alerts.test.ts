@@ -609,6 +609,53 @@ test("a member with a correct clock sends a recovery at once, even without its p
   expect(levelsOf(sites[0])).toEqual([3, 0]);
 });
 
+/** Takes small steps, because a response that arrives a long step later is ignored. */
+async function reconnect(site: Site) {
+  site.member.reachable = true;
+  for (let i = 0; i < 32; i++) await site.wait(1 / 128);
+}
+
+test("a member without its peers resolves an alert whose sender moves its end into the past", async () => {
+  const [lone] = cluster(2);
+  await lone.hear(["Down"], "script", START_MS + 600 * MINUTE_MS);
+  await lone.wait(10);
+  lone.member.reachable = false;
+  await lone.hear(["Down"], "script", START_MS + 8 * MINUTE_MS);
+  expect(levelsOf(lone)).toEqual([3, 0]);
+});
+
+test.each([
+  ["resolves its alert when a peer is back", false, [3, 0]],
+  ["is void if the alert is posted again", true, [3]],
+])("a late recovery that looks like a repeat %s", async (_name, firesAgain, levels) => {
+  const [lone, peer] = cluster(2);
+  await repeatTo([peer], 10);
+  lone.member.reachable = false;
+  await lone.hear(["Down"], "prom-1", START_MS + 8 * MINUTE_MS);
+  await lone.wait(10);
+  expect(levelsOf(lone)).toEqual([3]);
+  if (firesAgain) await lone.hear(["Down"]);
+  await reconnect(lone);
+  expect(levelsOf(lone)).toEqual(levels);
+});
+
+test.each([2, 3])(
+  "the last post of a Prometheus that has died is no recovery when a fast member of %d finds its peers",
+  async (size) => {
+    const sites = cluster(size);
+    const [wrong] = sites;
+    await repeatTo(sites, 2);
+    wrong.member.reachable = false;
+    wrong.aheadMs = 180 * MINUTE_MS;
+    wrong.restart();
+    await repeatTo([wrong], 1);
+    await wrong.wait(10);
+    await reconnect(wrong);
+    await wrong.wait(10);
+    expect(levelsOf(wrong)).toEqual([3]);
+  },
+);
+
 test("a member that is cut off from senders and members resolves nothing, even without a hold", async () => {
   const sites = cluster(3, Object.assign(new Topic(), { holdMs: 0 }));
   const [cutOff, ...others] = sites;
