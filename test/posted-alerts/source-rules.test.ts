@@ -25,7 +25,9 @@ import {
 } from "./source-samples.ts";
 import { intakeDeps, reportsOf, SourceSite } from "./source-site.ts";
 
-const YEAR = 365 * 86_400;
+const HOUR = 3_600;
+const DAY = 24 * HOUR;
+const YEAR = 365 * DAY;
 const AZURE_SEVERITIES = { critical: "Sev0", warning: "Sev2", info: "Sev4" };
 const cloudWatchState = (isFiring) => (isFiring ? "ALARM" : "OK");
 const stateBefore = (wasFiring) => (wasFiring ? "INSUFFICIENT_DATA" : "OK");
@@ -65,6 +67,7 @@ const SENDERS = {
       }),
   },
   "AWS Backup": {
+    hasNoClock: true,
     body: ({ subject, isFiring, second }) =>
       awsBackup(subject, isFiring ? "FAILED" : "COMPLETED", second),
   },
@@ -109,6 +112,7 @@ const SENDERS = {
       ),
   },
   "Google Cloud": {
+    hasNoClock: true,
     body: ({ subject, isFiring, incident }) => ({
       incident: { ...google(isFiring).incident, incident_id: `${subject}.${incident}` },
     }),
@@ -124,6 +128,7 @@ const SENDERS = {
   Sentry: {
     hasSeverities: true,
     definition: example("sentry"),
+    statesStart: true,
     // Every firing message has the start of the incident.
     body({ subject, isFiring, second, severity, since }) {
       const body = sentry(isFiring, isFiring ? since : second);
@@ -149,7 +154,7 @@ const SENDERS = {
 const step = fc.record({
   subject: fc.constantFrom("a", "a", "a", "b"),
   state: fc.constantFrom("critical", "critical", "warning", "info", "recovered"),
-  clockError: fc.constantFrom(0, 0, 0, YEAR, -YEAR),
+  clockError: fc.constantFrom(0, 0, 0, 0, YEAR, -YEAR, 10 * HOUR),
   // Six steps take less than the 30 minutes after which an event is a new incident.
   pause: fc.constantFrom(20, 310),
 });
@@ -177,23 +182,22 @@ async function play(site, sender, steps, run) {
     const isFiring = state !== "recovered" || Boolean(sender.neverRecovers);
     const severity = isFiring && sender.hasSeverities ? state : "critical";
     const second = now + clockError;
-    const { incident, isFiring: wasFiring, since = second } = known;
+    const { incident, isFiring: wasFiring, since = second, newest = -Infinity } = known;
     await send(site, sender, { subject, isFiring, severity, second, since, incident, wasFiring });
 
     const isCritical = isFiring && severity === "critical";
     const isDue = isCritical && (!known.wasCritical || now - (known.left ?? now) >= 300);
-    alerts.set(
-      subject,
-      isFiring
-        ? {
-            incident,
-            isFiring,
-            since,
-            wasCritical: known.wasCritical || isCritical,
-            left: isCritical ? undefined : (known.left ?? now),
-          }
-        : { incident: incident + 1, isFiring },
-    );
+    const isOldRecovery = !isFiring && clockError < 0 && second < newest && !sender.hasNoClock;
+    if (isFiring)
+      alerts.set(subject, {
+        incident,
+        isFiring,
+        since,
+        newest: Math.max(newest, sender.statesStart ? since : second),
+        wasCritical: known.wasCritical || isCritical,
+        left: isCritical ? undefined : (known.left ?? now),
+      });
+    else if (!isOldRecovery) alerts.set(subject, { incident: incident + 1, isFiring });
     expect(site.pagesAfter(10)).toBe(isDue ? 1 : 0);
     const firing = site.firing().filter(({ id }) => id.includes(`x${run}`));
     for (const [one, expected] of alerts)
@@ -204,7 +208,7 @@ async function play(site, sender, steps, run) {
 }
 
 test.each([...Object.keys(SENDERS).map((name) => [name, 1]), ["Datadog", 3]])(
-  "%s with %d members: subjects stay apart, recoveries resolve, relapses page, and wrong clocks mute nothing",
+  "%s with %d members: subjects stay apart, recoveries resolve unless they are older, relapses page, and wrong clocks mute nothing",
   async (name, members) => {
     const sender = SENDERS[name];
     const site = new SourceSite(members);
@@ -297,6 +301,55 @@ test.each([-2 * 86_400, 3_600])(
     expect([site.pagesAfter(600), site.firing()]).toEqual([0, []]);
   },
 );
+
+describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
+  const FEED = { id: "feed", name: "Shop", resolved: "{{ .up }}", time: "{{ .at }}" };
+  const [down, up] = [false, true].map((up) => (second) => ({ up, second }));
+
+  /** Posts each request, with times relative to the first one. Returns the pages and the state. */
+  function outcomeOf(requests) {
+    const site = new SourceSite(members);
+    const start = 1.7e9 + site.second;
+    let pages = 0;
+    for (const request of requests) {
+      site.post(
+        [request].flat().map(({ up, second }) => ({ up, at: `${start + second}` })),
+        FEED,
+      );
+      pages += site.pagesAfter(10);
+    }
+    return [pages, site.firing().length > 0 ? "firing" : "resolved"];
+  }
+
+  const history = [down(-60), up(-42 * DAY), down(-43 * DAY)];
+  test.each([
+    ["a list of past events, newest first", [up(-42 * DAY), history, history], 1, "firing"],
+    ["a list of past events, oldest first", [history.toReversed()], 1, "firing"],
+    ["past events, one in each request", [...history, up(-43 * DAY + 60)], 1, "firing"],
+    ["a list whose outage ended long ago", [history.slice(1)], 0, "resolved"],
+    ["a list with a recovery next year", [[down(0), up(YEAR)]], 1, "firing"],
+    ["a list with an outage next year", [[down(YEAR), up(0)]], 1, "firing"],
+    ["a list from a clock that is a year ahead", [[up(YEAR), down(YEAR - 60)]], 0, "resolved"],
+    ["a clock that is reset in an outage", [down(0), up(-YEAR)], 1, "firing"],
+    [
+      "a clock that is reset between outages",
+      [down(0), up(10), down(-YEAR), up(60 - YEAR)],
+      2,
+      "resolved",
+    ],
+    ["an outage after a clock was reset", [up(0), down(-YEAR)], 1, "firing"],
+    ["a late retry in local time", [up(HOUR), down(HOUR - 60)], 0, "resolved"],
+    ["a late retry 14 hours ahead", [up(14 * HOUR), down(14 * HOUR - 60)], 0, "resolved"],
+    ["two late messages in local time", [up(HOUR), up(HOUR - 90), down(HOUR - 60)], 0, "resolved"],
+    ["an earlier recovery in local time", [down(9 * HOUR), up(6 * HOUR)], 1, "firing"],
+    ["an outage after the end of summer time", [up(2 * HOUR), down(HOUR + 10)], 1, "firing"],
+    ["an outage after a recovery 20 minutes ahead", [up(1_200), down(0)], 1, "firing"],
+    ["a recovery after an outage 10 hours ahead", [down(10 * HOUR), up(0)], 1, "resolved"],
+    ["a late retry after a time 10 hours ahead", [up(10 * HOUR), up(0), down(-60)], 0, "resolved"],
+  ])("%s", (_name, requests, pages, state) => {
+    expect(outcomeOf(requests)).toEqual([pages, state]);
+  });
+});
 
 test("Google's late firing does not reopen a closed incident", () => {
   const site = new SourceSite();

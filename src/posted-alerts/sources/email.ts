@@ -12,6 +12,8 @@ import type { Mapping } from "./mapping.ts";
 import { type Decoded, EVENT_QUIET_MS, firstLine, plausibleMs, type Report } from "./report.ts";
 
 export interface ReceivedEmail extends Pick<Report, "atMs" | "messageId"> {
+  /** The header `Date`. Check-ins use `atMs`, which has it only if it is plausible. */
+  readonly dateMs: number | undefined;
   /** What the templates of a definition see. */
   readonly fields: Readonly<Record<"subject" | "from" | "text" | "attachments", string>>;
   /** Why the email raises nothing. */
@@ -51,6 +53,7 @@ export async function readEmail(
     return {
       fields,
       ignored: whyIgnored(email, hasNullSender),
+      dateMs: Number.isNaN(dateMs) ? undefined : dateMs,
       atMs: plausibleMs(dateMs, nowMs),
       // Some devices reuse one Message-ID, and start with the same date after each power cut.
       messageId:
@@ -99,7 +102,7 @@ function whyIgnored(
 
 /** `source` names the recipient's address. Without a mapping, the subject is the alert. */
 export function fromEmail(
-  { atMs, fields, ignored, messageId }: ReceivedEmail,
+  { dateMs, fields, ignored, messageId }: ReceivedEmail,
   source: string,
   mapping?: Mapping,
 ): Decoded {
@@ -118,7 +121,7 @@ export function fromEmail(
   const decoded = mapping?.map(fields) ?? { reports: [plain] };
   const fallback = decoded.error === undefined ? text : `${subject}\n${text}`;
   const reports = decoded.reports.map(({ annotations, ...report }) => ({
-    atMs,
+    atMs: dateMs,
     messageId,
     ...report,
     annotations: {

@@ -1,0 +1,77 @@
+/**
+ * Orders the messages of one alert by the times that their sender states.
+ *
+ * A time of the last day always orders messages. Any other time may be true, local or wrong. It can
+ * keep a recovery from counting, which a person can correct, but hardly ever a firing message.
+ */
+
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import type { Receipt } from "./receipts.ts";
+import { CLOCK_ERROR_MS, isInFuture, type Report } from "./report.ts";
+
+/** A local time without a zone is read as UTC, and no zone is further ahead. */
+const ZONE_AHEAD_MS = 14 * HOUR_MS;
+
+/** Less than the hour by which a local time goes back in autumn. */
+const RETRY_DELAY_MS = 45 * MINUTE_MS;
+
+const isWild = (ms: number, nowMs: number): boolean => ms > nowMs + ZONE_AHEAD_MS + CLOCK_ERROR_MS;
+
+/**
+ * Leaves out each report whose alert has a newer one in the request. Wild times are compared only
+ * with each other, and the rest is ordered so that they mute nothing.
+ */
+export function newestOf(reports: readonly Report[], nowMs: number): readonly Report[] {
+  const hasWildTime = ({ atMs = 0 }: Report): boolean => isWild(atMs, nowMs);
+  const groupOf = (one: Report): string => JSON.stringify([one.source, one.key, hasWildTime(one)]);
+  const groups = Map.groupBy(reports, groupOf).values();
+  const newest = groups.flatMap((group) => {
+    const newestMs = Math.max(...group.flatMap(({ atMs }) => atMs ?? []));
+    return group.filter(({ atMs = newestMs }) => atMs === newestMs);
+  });
+  const rankOf = (one: Report): number => {
+    if (!hasWildTime(one)) return 0;
+    return one.status === "resolved" ? -1 : 1;
+  };
+  return [...newest].sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** True if the receipt is of a newer message. */
+export function isOlder(report: Report, receipt: Receipt, nowMs: number): boolean {
+  const { atMs } = report;
+  return (atMs !== undefined && atMs < receipt.atMs) || isLateInLocalTime(report, receipt, nowMs);
+}
+
+/** True if both messages are ahead by a similar amount. One wrong date is unlike the next message. */
+function isLateInLocalTime({ statedMs }: Report, receipt: Receipt, nowMs: number): boolean {
+  if (statedMs === undefined || receipt.statedMs === undefined) return false;
+  const delayMs = receipt.statedMs - receipt.receivedMs - (statedMs - nowMs);
+  return isInFuture(statedMs, nowMs) && statedMs < receipt.statedMs && delayMs < RETRY_DELAY_MS;
+}
+
+/** True for a recovery from before the firing message. One with the present time corrects a clock. */
+export function endsEarlierIncident(
+  { statedMs, status }: Report,
+  fired: Receipt,
+  nowMs: number,
+): boolean {
+  if (status !== "resolved" || statedMs === undefined) return false;
+  return statedMs < (fired.statedMs ?? fired.atMs) && Math.abs(statedMs - nowMs) > CLOCK_ERROR_MS;
+}
+
+/**
+ * Returns the `statedMs` of the report's receipt. It can go back between incidents, so that a device
+ * whose clock was reset still resolves its alerts.
+ */
+export function statedMsAfter(
+  report: Report,
+  own: Receipt,
+  isFiring: boolean,
+  nowMs: number,
+): number | undefined {
+  const { statedMs: givenMs, status } = report;
+  // A wild time says nothing, but the message is still newer than one from last month.
+  const statedMs = givenMs !== undefined && isWild(givenMs, nowMs) ? nowMs - DAY_MS : givenMs;
+  const keepsNewest = (status === "firing" && isFiring) || isLateInLocalTime(report, own, nowMs);
+  return keepsNewest ? Math.max(statedMs ?? 0, own.statedMs ?? own.atMs) : statedMs;
+}
