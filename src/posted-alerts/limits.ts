@@ -95,6 +95,12 @@ export const ALERT_SOURCES_MAX = 1_000;
 /** Maximum alerts in a body that a definition maps. */
 export const SOURCE_ALERTS_MAX = 1_000;
 
+/** Maximum characters of their keys, labels and URLs together, which are kept whole for a while. */
+export const SOURCE_KEYS_LENGTH_MAX = 32 * 1024 * 1024;
+
+/** After this many template steps, the rest of a body waits for a turn of the event loop. */
+export const SOURCE_STEPS_AT_ONCE = 50_000;
+
 /** Maximum characters of an annotation from a cloud, an email or a defined source. */
 export const SOURCE_TEXT_LENGTH_MAX = 4_000;
 

@@ -1,8 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { isUnexpected } from "#http/errors.ts";
-import { decodeWebhook } from "#http/sources/webhook.ts";
-import { VirtualClock } from "#lib/clock.ts";
+import { decodeWebhook, mapWebhook } from "#http/sources/webhook.ts";
 import { EVENT_TYPES } from "#posted-alerts/sources/aws-event-types.ts";
 import { fromEmail, readEmail } from "#posted-alerts/sources/email.ts";
 import { completed } from "#posted-alerts/sources/intake.ts";
@@ -26,18 +25,23 @@ import {
 } from "./source-samples.ts";
 
 const NOW = 1.7e12;
-const clock = new VirtualClock({ ms: NOW, ns: 0 });
+const clock = {
+  now: () => ({ ms: NOW, ns: 0 }),
+  after(ms, run) {
+    const timer = setTimeout(run, ms);
+    return () => clearTimeout(timer);
+  },
+};
 const RAW = {
   "x-amz-sns-rawdelivery": "true",
   "x-amz-sns-topic-arn": TOPIC,
   "x-amz-sns-message-id": "m1",
 };
-const decode = (body, definition?, headers = {}) =>
-  decodeWebhook(
-    typeof body === "string" ? body : JSON.stringify(body),
-    new Headers(headers),
-    definition && mappingOf(definition, clock),
-  );
+const textOf = (body) => (typeof body === "string" ? body : JSON.stringify(body));
+const decode = (body, headers = {}) => decodeWebhook(textOf(body), new Headers(headers));
+const map = (body, definition, headers = {}) =>
+  mapWebhook(textOf(body), new Headers(headers), mappingOf(definition, clock));
+const firstMapped = async (...args) => completed((await map(...args)).reports[0], {});
 const first = (...args) => completed(decode(...args).reports[0], {});
 
 describe("clouds", () => {
@@ -68,11 +72,11 @@ describe("clouds", () => {
     ["Backup failed\nDisk full"],
     [{ status: 3 }],
   ])("raw delivery %# raises the same alert as an envelope", (message) => {
-    expect(first(message, undefined, RAW)).toEqual(first(sns(message)));
+    expect(first(message, RAW)).toEqual(first(sns(message)));
   });
 
   test("a script's body keeps its meaning in a raw delivery, and beside a cloud's properties", () => {
-    expect(decode({ ...alarm(true), name: "Shop" }, undefined, RAW).alerts[0].labels).toEqual({
+    expect(decode({ ...alarm(true), name: "Shop" }, RAW).alerts[0].labels).toEqual({
       alertname: "Shop",
       severity: "critical",
     });
@@ -279,7 +283,7 @@ describe("SNS subscriptions", () => {
 });
 
 describe("definitions", () => {
-  test("the Sentry example maps an issue alert, and ignores an installation", () => {
+  test("the Sentry example maps an issue alert, and ignores an installation", async () => {
     const event = {
       title: "TypeError",
       issue_id: "9",
@@ -288,34 +292,36 @@ describe("definitions", () => {
       web_url: "https://sentry.io/9",
       datetime: "2026-08-19T21:06:17.677000Z",
     };
-    expect(first({ action: "triggered", data: { event } }, example("sentry"))).toMatchObject({
+    expect(
+      await firstMapped({ action: "triggered", data: { event } }, example("sentry")),
+    ).toMatchObject({
       key: "9",
       severity: "warning",
       url: event.web_url,
       labels: { alertname: "TypeError" },
     });
     expect(
-      decode({ action: "created", data: { installation: { uuid: "1" } } }, example("sentry")),
+      await map({ action: "created", data: { installation: { uuid: "1" } } }, example("sentry")),
     ).toEqual({ reports: [] });
   });
 
-  test("unmappable items become one alert for the team, and the other items count", () => {
+  test("unmappable items become one alert for the team, and the other items count", async () => {
     const definition = {
       id: "x",
       alerts: "all",
       name: "{{ .n }}",
       labels: { team: "web", site: "{{ $body.site }}" },
     };
-    const { error, reports } = decode({ site: "fra", all: [{}, { n: "A" }, null] }, definition);
+    const { error, reports } = await map({ site: "fra", all: [{}, { n: "A" }, null] }, definition);
     expect(error).toStartWith("alert 1: name is empty");
     expect(reports.map(({ labels }) => labels)).toEqual([
       { alertname: "A", team: "web", site: "fra" },
       { alertname: "AlertSourceError", team: "web" },
     ]);
-    expect(decode("a=b", definition).error).toStartWith("the body is not JSON");
+    expect((await map("a=b", definition)).error).toStartWith("the body is not JSON");
   });
 
-  test("any JSON number compares with an integer and with a float, and prints as before", () => {
+  test("any JSON number compares with an integer and with a float, and prints as before", async () => {
     const operators = ["gt", "ge", "lt", "le", "eq", "ne"];
     const compared = (limit) => operators.map((one) => `{{ ${one} .n ${limit} }}`).join();
     const definition = { id: "x", name: compared("90"), summary: compared("90.0") };
@@ -324,40 +330,68 @@ describe("definitions", () => {
       fc.double({ noNaN: true, noDefaultInfinity: true }),
       fc.bigInt(),
     );
-    fc.assert(
-      fc.property(number, (n) => {
-        const { annotations, labels } = first(`{"n": ${n}}`, definition);
+    await fc.assert(
+      fc.asyncProperty(number, async (n) => {
+        const { annotations, labels } = await firstMapped(`{"n": ${n}}`, definition);
         const expected = [n > 90, n >= 90, n < 90, n <= 90, Number(n) === 90, Number(n) !== 90];
         expect([labels.alertname, annotations.summary]).toEqual(Array(2).fill(expected.join()));
       }),
     );
     const body = '{"a": 12345678, "b": 9007199254740993}';
     const name = "{{ .a }} {{ .b }} {{ eq .b 9007199254740992 }}";
-    expect(first(body, { id: "x", name }).labels.alertname).toBe("12345678 9007199254740993 false");
+    expect((await firstMapped(body, { id: "x", name })).labels.alertname).toBe(
+      "12345678 9007199254740993 false",
+    );
+  });
+
+  test("long lists lose no alert, and take turns with each other and with other work", async () => {
+    const definition = { id: "x", name: "{{ range 400000 }}{{ end }}A" };
+    const body = Array(5).fill({});
+    let isDone = false;
+    const both = Promise.all([map(body, definition), map(body, definition)]).finally(() => {
+      isDone = true;
+    });
+    let turns = 0;
+    for (; !isDone; turns++) await new Promise((resolve) => clock.after(0, resolve));
+    expect(turns).toBeGreaterThanOrEqual(8);
+    for (const { error, reports } of await both)
+      expect([error, reports.length]).toEqual([undefined, 5]);
+  });
+
+  test("an alert whose templates run too long costs the next one nothing", async () => {
+    const body = [{ n: 1e11 }, { n: 1 }];
+    const { error, reports } = await map(body, { id: "x", name: "{{ range .n }}{{ end }}A" });
+    expect(error).toContain("too long");
+    expect(reports.map(({ labels }) => labels.alertname)).toEqual(["A", "AlertSourceError"]);
   });
 
   test.each([
-    ["steps", "{{ range 400000 }}{{ end }}x", 2],
-    ["output", "{{ $body.text }}", 32],
-  ])("the limit on a template's %s covers all alerts of a request", (_name, summary, count) => {
-    const body = { text: "a".repeat(1e6), all: Array(1000).fill({}) };
-    const { error, reports } = decode(body, { id: "x", alerts: "all", name: "A", summary });
-    expect(error).toContain("too long");
-    expect(reports.map(({ labels }) => labels.alertname)).toEqual([
-      ...Array(count).fill("A"),
-      "AlertSourceError",
-    ]);
+    ["summary", 40, undefined],
+    ["key", 35, "the keys, labels and URLs are too long; the alerts after alert 34 are not read"],
+  ])("a list that repeats a huge %s keeps a bounded amount of it", async (name, count, why) => {
+    const body = { text: "a".repeat(1e6), all: Array(40).fill({}) };
+    const { error, reports } = await map(body, {
+      id: "x",
+      alerts: "all",
+      name: "A",
+      [name]: "{{ $body.text }}",
+    });
+    expect([error, reports.length]).toEqual([why, count]);
+    expect(reports[0].annotations.summary.length).toBeLessThanOrEqual(4_000);
   });
 
-  test("1,000 ordinary alerts are within the limit, in every request", () => {
+  test("1,000 ordinary alerts are within the limit, in every request", async () => {
     const definition = example("datadog");
     const body = Array(1000).fill({ ...datadog(true), text: "a".repeat(4000) });
-    for (let i = 0; i < 8; i++) expect(decode(body, definition).error).toBeUndefined();
+    for (let i = 0; i < 8; i++) expect((await map(body, definition)).error).toBeUndefined();
   });
 
-  test("a sender's text is not a template, and only HTTP URLs become links", () => {
+  test("a sender's text is not a template, and only HTTP URLs become links", async () => {
     expect(
-      first({ n: "{{ 1 }}", u: "javascript:x" }, { id: "x", name: "{{ .n }}", url: "{{ .u }}" }),
+      await firstMapped(
+        { n: "{{ 1 }}", u: "javascript:x" },
+        { id: "x", name: "{{ .n }}", url: "{{ .u }}" },
+      ),
     ).toMatchObject({ labels: { alertname: "{{ 1 }}" }, url: "" });
   });
 
@@ -371,7 +405,7 @@ describe("definitions", () => {
   });
 });
 
-test("a body with any one value replaced gives named alerts or a clear error", () => {
+test("a body with any one value replaced gives named alerts or a clear error", async () => {
   const samples = [
     [alarm(true)],
     [sns("a")],
@@ -383,17 +417,17 @@ test("a body with any one value replaced gives named alerts or a clear error", (
     [datadog(true), example("datadog")],
     [sentry(true), example("sentry")],
   ];
-  fc.assert(
-    fc.property(
+  await fc.assert(
+    fc.asyncProperty(
       fc.constantFrom(...samples),
       fc.nat(25),
       fc.jsonValue(),
-      ([body, definition], index, other) => {
+      async ([body, definition], index, other) => {
         let at = 0;
         const text = JSON.stringify(body, (_key, value) => (at++ === index ? other : value));
         let reports = [];
         try {
-          ({ reports } = decode(text, definition));
+          ({ reports } = definition ? await map(text, definition) : decode(text));
         } catch (error) {
           expect([isUnexpected(error), definition]).toEqual([false, undefined]);
         }
@@ -424,9 +458,9 @@ describe("email", () => {
     ["Subject: Automatic reply: Disk", false, 0],
     ["X-Forwarded-Notification: kapacitor", false, 0],
   ])("%j with null sender %p raises %d alerts", async (headers, hasNullSender, count) => {
-    expect(fromEmail(await read(headers, "text", hasNullSender), "ups").reports).toHaveLength(
-      count,
-    );
+    expect(
+      (await fromEmail(await read(headers, "text", hasNullSender), "ups")).reports,
+    ).toHaveLength(count);
   });
 
   test("HTML in Latin-1 becomes text", async () => {
@@ -492,7 +526,7 @@ describe("email", () => {
             `From: kap-${secret}@a\nSubject: =?utf-8?B?${encoded}?=\nContent-Type: ${type}\nContent-Transfer-Encoding: base64`,
             encoded,
           );
-          const { reports } = fromEmail(email, "ups");
+          const { reports } = await fromEmail(email, "ups");
           expect(reports).toHaveLength(1);
           expect(JSON.stringify(reports).toUpperCase()).not.toContain(secret);
         },

@@ -1,14 +1,12 @@
 import { describe, expect, spyOn, test } from "bun:test";
-import { decodeWebhook } from "#http/sources/webhook.ts";
 import { submitReports } from "#posted-alerts/sources/intake.ts";
-import { mappingOf } from "#posted-alerts/sources/mapping.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
 import { KillableStore } from "#test/sim/histories/disk.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import fc from "#test/support/fc.ts";
 import { repeats } from "#test/support/tier.ts";
 import { alarm, azure, datadog, example, google, sentry, sns } from "./source-samples.ts";
-import { intakeDeps } from "./source-site.ts";
+import { intakeDeps, reportsOf } from "./source-site.ts";
 
 const routes = (integration) => `
 route: {receiver: team, group_wait: 1s, group_interval: 5s, repeat_interval: 100h}
@@ -21,14 +19,8 @@ function open(members, definition?) {
     1,
     2,
   );
-  const submit = (body, server) => {
-    const { reports } = decodeWebhook(
-      JSON.stringify(body),
-      new Headers(),
-      definition && mappingOf(definition, server.clock),
-    );
-    return submitReports(reports, {}, intakeDeps(server));
-  };
+  const submit = async (body, server) =>
+    submitReports(await reportsOf(body, definition, server.clock), {}, intakeDeps(server));
   return {
     site,
     submit,
@@ -216,6 +208,14 @@ describe("a list of alerts", () => {
     killAll();
     site.at(5);
     expect(firing()).toHaveLength(1_000);
+  });
+
+  test("fires its last alert, even if each one searches the whole body", () => {
+    const site =
+      "{{ $host := .host }}{{ range $body.checks }}{{ if eq .host $host }}fra{{ end }}{{ end }}";
+    const { firing, post } = open(1, { ...CHECKS, labels: { ...CHECKS.labels, site } });
+    post({ checks: checks(1_000, "up").with(-1, { host: "last", state: "down" }) });
+    expect(firing()).toEqual([expect.stringContaining("host=last")]);
   });
 
   test.each([

@@ -23,7 +23,7 @@ import {
   sns,
   TOPIC,
 } from "./source-samples.ts";
-import { intakeDeps, reportsOf, SourceSite } from "./source-site.ts";
+import { builtInReportsOf, intakeDeps, reportsOf, SourceSite } from "./source-site.ts";
 
 const HOUR = 3_600;
 const DAY = 24 * HOUR;
@@ -170,7 +170,9 @@ async function send(site, sender, message) {
     false,
     1.7e12 + site.second * 1000,
   );
-  site.submit((clock) => fromEmail(email, "ups", mappingOf(sender.definition, clock)).reports);
+  site.submit(
+    async (clock) => (await fromEmail(email, "ups", mappingOf(sender.definition, clock))).reports,
+  );
 }
 
 async function play(site, sender, steps, run) {
@@ -407,15 +409,15 @@ describe("after an upgrade from 1.8.0", () => {
   ])("the alert of %s resolves with its own recovery, and not with another's", (_name, body) => {
     const site = new SourceSite();
     site.submit([released(body("payroll", true))], { team: "web" });
-    site.submit(reportsOf(body("invoices", false)), { team: "web" });
+    site.submit(builtInReportsOf(body("invoices", false)), { team: "web" });
     expect(site.firing()).toHaveLength(1);
-    site.submit(reportsOf(body("payroll", false)), { team: "web" });
+    site.submit(builtInReportsOf(body("payroll", false)), { team: "web" });
     expect(site.firing()).toEqual([]);
   });
 
   test("an alert that a future time has muted fires again, and is ordered again", () => {
     const site = new SourceSite();
-    const [recovery] = reportsOf(alarm(false, YEAR));
+    const [recovery] = builtInReportsOf(alarm(false, YEAR));
     site.cluster.call((server) => saveReceipts([recovery], intakeDeps(server)));
     site.post(alarm(true, 0));
     expect(site.pagesAfter(60)).toBe(1);

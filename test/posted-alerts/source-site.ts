@@ -1,6 +1,6 @@
 /** A simulated cluster that receives the messages of alert sources, and pages anna if they are critical. */
 
-import { decodeWebhook } from "#http/sources/webhook.ts";
+import { decodeWebhook, mapWebhook } from "#http/sources/webhook.ts";
 import { submitReports } from "#posted-alerts/sources/intake.ts";
 import { mappingOf } from "#posted-alerts/sources/mapping.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
@@ -17,9 +17,13 @@ export const intakeDeps = ({ clock, membership, tasks }) => ({
   alertmanagerStats: { received: {} },
 });
 
-export const reportsOf = (body, definition?, clock?) =>
-  decodeWebhook(JSON.stringify(body), new Headers(), definition && mappingOf(definition, clock))
-    .reports;
+export const builtInReportsOf = (body) =>
+  decodeWebhook(JSON.stringify(body), new Headers()).reports;
+
+export const reportsOf = async (body, definition, clock) =>
+  definition
+    ? (await mapWebhook(JSON.stringify(body), new Headers(), mappingOf(definition, clock))).reports
+    : builtInReportsOf(body);
 
 export class SourceSite {
   readonly cluster: RoutedCluster;
@@ -39,9 +43,9 @@ export class SourceSite {
   /** Each call goes to the next member. `reports` can be a function of its clock. */
   submit(reports, added = {}): void {
     this.cluster.call(
-      (server) =>
+      async (server) =>
         submitReports(
-          typeof reports === "function" ? reports(server.clock) : reports,
+          typeof reports === "function" ? await reports(server.clock) : reports,
           added,
           intakeDeps(server),
         ),

@@ -16,7 +16,7 @@ import { fromGoogleCloud } from "#posted-alerts/sources/google-cloud.ts";
 import { completed, submitReports } from "#posted-alerts/sources/intake.ts";
 import { type Mapping, mappingOf } from "#posted-alerts/sources/mapping.ts";
 import type { Decoded } from "#posted-alerts/sources/report.ts";
-import { fromSns, snsMessageOf } from "#posted-alerts/sources/sns.ts";
+import { fromSns, type SnsMessage, snsMessageOf } from "#posted-alerts/sources/sns.ts";
 import { confirmSubscription } from "#posted-alerts/sources/sns-subscription.ts";
 import { confinedToTeam } from "#posted-alerts/sources/team-sources.ts";
 import { submitAlerts } from "#posted-alerts/submit.ts";
@@ -40,35 +40,41 @@ interface Webhook extends Decoded {
 const UNKNOWN_FORMAT =
   'expected the webhook body of Grafana or Uptime Kuma, or an alert such as {"name": "ShopDown"}; Amazon SNS, Azure Monitor and Google Cloud are also recognized, and other JSON needs a file in alert-sources/';
 
-/** Throws 400 or `invalid`. */
-export function decodeWebhook(
-  text: string,
-  headers: Headers,
-  mapping?: Mapping,
-  tags?: readonly string[],
-): Webhook {
+/** Reads the built-in formats. Throws 400 or `invalid`. */
+export function decodeWebhook(text: string, headers: Headers, tags?: readonly string[]): Webhook {
   const json = firstJson(text);
   const body = json.ok ? json.value : undefined;
   // These formats were released first, so they win even inside a raw delivery of SNS.
-  const alerts = !mapping && matches(WebhookBody, body) && webhookAlerts(body, tags);
+  const alerts = matches(WebhookBody, body) && webhookAlerts(body, tags);
   if (alerts) return { alerts, reports: [] };
   const sns = snsMessageOf(text, body, headers);
-  if (sns?.type === "SubscriptionConfirmation")
-    return { subscribeUrl: sns.subscribeUrl, reports: [] };
-  if (sns?.type === "UnsubscribeConfirmation") return { reports: [] };
-  if (mapping) {
-    const decoded = mapping.mapJson(sns?.text ?? text);
-    return {
-      ...decoded,
-      reports: decoded.reports.map((one) => ({ messageId: sns?.id || undefined, ...one })),
-    };
-  }
+  if (sns && sns.type !== "Notification") return fromConfirmation(sns);
   const reports = sns
     ? fromSns(sns)
     : (fromCloudWatch(body) ?? fromAzure(body) ?? fromGoogleCloud(body));
   if (reports !== undefined) return { reports };
   if (matches(WebhookBody, body)) throw badRequest(UNKNOWN_FORMAT);
   throw badRequest(`invalid alert json: ${json.ok ? schemaError(WebhookBody, body) : json.error}`);
+}
+
+/** Reads the format of a defined source. */
+export async function mapWebhook(
+  text: string,
+  headers: Headers,
+  mapping: Mapping,
+): Promise<Webhook> {
+  const json = firstJson(text);
+  const sns = snsMessageOf(text, json.ok ? json.value : undefined, headers);
+  if (sns && sns.type !== "Notification") return fromConfirmation(sns);
+  const decoded = await mapping.mapJson(sns?.text ?? text);
+  return {
+    ...decoded,
+    reports: decoded.reports.map((one) => ({ messageId: sns?.id || undefined, ...one })),
+  };
+}
+
+function fromConfirmation({ subscribeUrl, type }: SnsMessage): Webhook {
+  return { reports: [], ...(type === "SubscriptionConfirmation" && { subscribeUrl }) };
 }
 
 /** `source` names a definition. Stores what can be read, and then throws 400 for the rest. */
@@ -82,12 +88,9 @@ export async function receiveWebhook(
   const bytes = await readBody(request, JSON_BODY_BYTES_MAX);
   const text = mapping ? new TextDecoder().decode(bytes) : bodyText(bytes);
   const added = labelsOf(search.getAll("label"));
-  const { alerts, error, reports, subscribeUrl } = decodeWebhook(
-    text,
-    request.headers,
-    mapping,
-    search.getAll("tag"),
-  );
+  const { alerts, error, reports, subscribeUrl } = mapping
+    ? await mapWebhook(text, request.headers, mapping)
+    : decodeWebhook(text, request.headers, search.getAll("tag"));
   if (alerts)
     return submitAlerts(
       alerts.map((one) => ({ ...one, labels: { ...one.labels, ...added } })),
@@ -142,7 +145,10 @@ export async function previewSample(
 ): Promise<SourcePreview> {
   const mapping = findMapping(definition ?? source, services);
   const added = labelsOf(label);
-  const decodeEmail = async (): Promise<Webhook> => {
+  const decode = async (): Promise<Webhook> => {
+    const headers = new Headers();
+    if (!email)
+      return mapping ? mapWebhook(sample, headers, mapping) : decodeWebhook(sample, headers);
     const { fromEmail, readEmail } = await import("#posted-alerts/sources/email.ts");
     return fromEmail(
       await readEmail(Buffer.from(sample), false, services.clock.now().ms),
@@ -150,11 +156,7 @@ export async function previewSample(
       mapping,
     );
   };
-  const {
-    alerts = [],
-    error,
-    reports,
-  } = email ? await decodeEmail() : decodeWebhook(sample, new Headers(), mapping);
+  const { alerts = [], error, reports } = await decode();
   const all = [
     ...alerts.map((one) => ({ ...one, url: one.generatorUrl })),
     ...reports.map((one) => completed(one, added)),

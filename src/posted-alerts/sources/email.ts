@@ -101,11 +101,11 @@ function whyIgnored(
 }
 
 /** `source` names the recipient's address. Without a mapping, the subject is the alert. */
-export function fromEmail(
+export async function fromEmail(
   { dateMs, fields, ignored, messageId }: ReceivedEmail,
   source: string,
   mapping?: Mapping,
-): Decoded {
+): Promise<Decoded> {
   if (ignored !== undefined) return { reports: [] };
   const { attachments, from, subject, text } = fields;
   const alertname = subject || firstLine(text) || "Email without a subject";
@@ -118,7 +118,7 @@ export function fromEmail(
     annotations: { summary: alertname },
     quietMs: EVENT_QUIET_MS,
   };
-  const decoded = mapping?.map(fields) ?? { reports: [plain] };
+  const decoded = (await mapping?.map(fields)) ?? { reports: [plain] };
   const fallback = decoded.error === undefined ? text : `${subject}\n${text}`;
   const reports = decoded.reports.map(({ annotations, ...report }) => ({
     atMs: dateMs,

@@ -85,7 +85,7 @@ async function receive(
         reason: email.ignored,
       });
     else if (await checkIn(email, holder, deps)) continue;
-    const { error, reports } = fromEmail(email, name, mappingFor(holder, deps));
+    const { error, reports } = await fromEmail(email, name, mappingFor(holder, deps));
     await submitReports(reports, team ? { [TEAM_LABEL]: team } : {}, deps);
     if (error === undefined) continue;
     refusal = `alert source ${name}: ${error}`;

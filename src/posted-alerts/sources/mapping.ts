@@ -9,10 +9,15 @@ import { invalid } from "#lib/request-error.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { groupIdOfTags } from "#model/group.ts";
 import { JSON_COMPARISONS } from "#template/functions.ts";
-import { TEMPLATE_STEPS_MAX } from "#template/limits.ts";
 import type { StepBudget } from "#template/run.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
-import { SOURCE_ALERTS_MAX } from "../limits.ts";
+import {
+  SOURCE_ALERTS_MAX,
+  SOURCE_KEYS_LENGTH_MAX,
+  SOURCE_STEPS_AT_ONCE,
+  SOURCE_TEXT_LENGTH_MAX,
+} from "../limits.ts";
+import { cut } from "../submit.ts";
 import type { SourceDefinition } from "./definition.ts";
 import {
   type Decoded,
@@ -29,10 +34,10 @@ const NO_VALUE = "<no value>";
 
 const mappings = new WeakMap<SourceDefinition, Mapping>();
 
-/** Compiles a definition once. Throws `invalid`. */
 /** An older time may come from a clock that restarts at the same time after each outage. */
 const RESET_CLOCK_MS = 30 * DAY_MS;
 
+/** Compiles a definition once. Throws `invalid`. */
 export function mappingOf(definition: SourceDefinition, clock: Clock): Mapping {
   const mapping = mappings.get(definition) ?? new Mapping(definition, clock);
   mappings.set(definition, mapping);
@@ -76,13 +81,13 @@ export class Mapping {
     }
   }
 
-  mapJson(text: string): Decoded {
+  async mapJson(text: string): Promise<Decoded> {
     const json = parseJson(text);
     return json.ok ? this.map(json.value) : this.failure(`the body is not JSON: ${json.error}`);
   }
 
-  /** Never throws. All items that cannot be mapped become one alert, and the others still count. */
-  map(body: unknown): Decoded {
+  /** Never rejects. All items that cannot be mapped become one alert, and the others still count. */
+  async map(body: unknown): Promise<Decoded> {
     const { alerts: path = "" } = this.#definition;
     const found = valueAt(body, path);
     if (typeof found !== "object" || found === null)
@@ -93,17 +98,26 @@ export class Mapping {
       items.length > SOURCE_ALERTS_MAX
         ? `only the first ${SOURCE_ALERTS_MAX} alerts of the body are read`
         : "";
-    const budget = { spent: 0 };
+    let [steps, keysLength] = [0, 0];
     for (const [i, item] of items.slice(0, SOURCE_ALERTS_MAX).entries()) {
-      if (budget.spent > TEMPLATE_STEPS_MAX) {
-        error = `${error || "the templates run too long"}; the alerts after alert ${i} are not read`;
+      if (keysLength > SOURCE_KEYS_LENGTH_MAX) {
+        error = `${error || "the keys, labels and URLs are too long"}; the alerts after alert ${i} are not read`;
         break;
       }
+      if (steps > SOURCE_STEPS_AT_ONCE) {
+        await nextTurn(this.#clock);
+        steps = 0;
+      }
+      const budget = { spent: 0 };
       try {
-        reports.push(...this.#reportsOf(item, body, budget));
+        for (const report of this.#reportsOf(item, body, budget)) {
+          reports.push(report);
+          keysLength += keysLengthOf(report);
+        }
       } catch (thrown) {
         error ||= `${items.length > 1 ? `alert ${i + 1}: ` : ""}${errorMessage(thrown)}`;
       }
+      steps += budget.spent;
     }
     return error === ""
       ? { reports }
@@ -170,8 +184,8 @@ export class Mapping {
         severity,
         labels,
         annotations: {
-          summary: optional("summary") || alertname,
-          description: optional("description"),
+          summary: cut(optional("summary") || alertname, SOURCE_TEXT_LENGTH_MAX),
+          description: cut(optional("description"), SOURCE_TEXT_LENGTH_MAX),
         },
         url: optional("url"),
         ...(statedMs !== undefined && {
@@ -184,6 +198,23 @@ export class Mapping {
       },
     ];
   }
+}
+
+const lastTurns = new WeakMap<Clock, Promise<void>>();
+
+/** Long bodies take turns with each other too, so that many of them stall the server no more than one. */
+function nextTurn(clock: Clock): Promise<void> {
+  const previous = lastTurns.get(clock) ?? Promise.resolve();
+  const turn = previous.then(() => new Promise<void>((resolve) => void clock.after(0, resolve)));
+  lastTurns.set(clock, turn);
+  return turn;
+}
+
+function keysLengthOf({ key, labels, messageId = "", url = "" }: Report): number {
+  return [key, messageId, url, ...Object.values(labels)].reduce(
+    (sum, text) => sum + text.length,
+    0,
+  );
 }
 
 function lifetimeMsOf(text: string): number {
