@@ -98,6 +98,7 @@ describe.skipIf(kafkaMissing() !== undefined)("a consumer group", () => {
         for (const { value } of records) texts.push(new TextDecoder().decode(value));
       },
       onEndOffset: () => {},
+      onSkipped: () => {},
       onStatus: () => {},
       onPartitionError: (topic, _, problem) => troubles.push(`${topic}: ${problem ?? "over"}`),
     });

@@ -67,6 +67,7 @@ describe.skipIf(kafkaMissing() !== undefined)("a Kafka that asks who we are", ()
         for (const { value } of records) seen.texts.push(new TextDecoder().decode(value));
       },
       onEndOffset: () => {},
+      onSkipped: () => {},
       onStatus: (problem = "") => {
         seen.problem ||= problem;
       },

@@ -10,11 +10,13 @@
 import type { Cluster, Consumer, EachBatchPayload, Kafka, PartitionAssigner } from "kafkajs";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { KAFKA_FETCH_BYTES, KAFKA_PARTITION_FETCH_BYTES } from "../limits.ts";
+import { EndOffsets } from "./end-offsets.ts";
 import { kafkaErrorText } from "./error-hints.ts";
-import { type AssignedPartition, fetchBoundaryOffsets, fetchOffsets } from "./offsets.ts";
+import { type AssignedPartition, fetchOffsets } from "./offsets.ts";
 import { type KafkaCluster, kafkaOptions } from "./options.ts";
 import { PartialResponses } from "./partial-responses.ts";
 import { batchOf, type KafkaBatch } from "./records.ts";
+import { SessionLease } from "./session-lease.ts";
 import { keyOf, stickyAssigner, type TopicPartition } from "./sticky-assigner.ts";
 
 export interface Commit extends TopicPartition {
@@ -44,14 +46,30 @@ export interface KafkaConsumerOptions {
    * the offset that `onAssigned` returns.
    */
   onBatch(batch: KafkaBatch): Promise<void>;
-  /** Reports a partition's end offset periodically, even while nothing is consumed. */
-  onEndOffset(partition: TopicPartition, end: number): void;
+  /**
+   * Reports a partition's end offset every second, even while nothing is consumed. `askedMs` is the
+   * monotonic time of the request.
+   */
+  onEndOffset(partition: TopicPartition, end: number, askedMs: number): void;
+  /** Called for offsets without records to process, such as the markers of transactions. */
+  onSkipped(partition: TopicPartition, next: number): void;
   /** Reports the consumer's current error, or `undefined` if it is healthy. */
   onStatus(problem: string | undefined): void;
   /**
    * Reports an error that affects only one topic or partition, or `undefined` when it has cleared.
    */
   onPartitionError(topic: string, partition: number | undefined, problem: string | undefined): void;
+}
+
+/** A member of a consumer group. The simulator has its own implementation. */
+export interface GroupConsumer {
+  /** False unless a recent heartbeat proves that the group has not given the partitions away. */
+  readonly hasLease: boolean;
+  open(): Promise<void>;
+  commit(commits: readonly Commit[]): Promise<void>;
+  /** Makes `onEndOffset` report ahead of its interval. */
+  pollEndOffsets(): void;
+  close(commit: () => Promise<void>): Promise<void>;
 }
 
 const HEARTBEAT_MS = 1_000;
@@ -61,14 +79,13 @@ const REBALANCE_MS = 30_000;
 const POLL_MS = 500;
 /** Delay before a restart or a failed offset lookup is retried. */
 const RETRY_MS = 2_000;
-/** Interval for polling the end offsets of partitions. */
-const END_OFFSETS_MS = 5_000;
 /** Metadata refresh interval, which determines how soon new topics and partitions are consumed. */
 const METADATA_MS = 5_000;
 /** How long a partition is paused after a fetch error. */
 const UNREADABLE_MS = 10_000;
-/** Timeout for committing and leaving the group on close. */
-const LEAVE_MS = 5_000;
+/** Timeouts on close, for the caller's last commit and for leaving the group. */
+const LAST_COMMIT_MS = 10_000;
+const LEAVE_MS = 3_000;
 /** Retry policy of kafkajs for connecting. It is short so that problems are reported quickly. */
 const CONNECT_RETRY = { retries: 4, initialRetryTime: 100, maxRetryTime: 1_000 };
 /** Retry policy once in the group. It is longer because a restart triggers a rebalance. */
@@ -76,10 +93,12 @@ const GROUP_RETRY = { retries: 8, initialRetryTime: 100, maxRetryTime: 2_000 };
 
 interface Assignment extends TopicPartition {
   isPositioned: boolean;
+  /** True while the start offset is being looked up, which can outlast a rebalance. */
+  isPositioning?: boolean;
   isOutOfRange?: boolean;
 }
 
-export class KafkaConsumer {
+export class KafkaConsumer implements GroupConsumer {
   readonly #options: KafkaConsumerOptions;
   readonly #responses: PartialResponses;
   #consumer: Consumer | undefined;
@@ -89,7 +108,8 @@ export class KafkaConsumer {
   #assigned = new Map<string, Assignment>();
   #processing = new Set<Promise<void>>();
   #cancelRetry: Cancel = () => {};
-  #cancelEndOffsets: Cancel = () => {};
+  #endOffsets: EndOffsets | undefined;
+  readonly #lease: SessionLease;
   /**
    * Set by the first batch. Preferred to `commitOffsets`, which retries even after the partition
    * has moved to another member.
@@ -99,12 +119,21 @@ export class KafkaConsumer {
 
   constructor(options: KafkaConsumerOptions) {
     this.#options = options;
+    this.#lease = new SessionLease(options.clock, options.sessionMs);
     this.#responses = new PartialResponses({
       clock: options.clock,
       onError: (topic, partition, problem) => options.onPartitionError(topic, partition, problem),
       onUnreadable: (partition) => this.#pauseTemporarily(partition),
       onOutOfRange: (partition) => this.#reposition(partition),
     });
+  }
+
+  get hasLease(): boolean {
+    return this.#lease.isValid;
+  }
+
+  pollEndOffsets(): void {
+    this.#endOffsets?.pollSoon();
   }
 
   /** Starts connecting in the background. Rejects if the TLS files cannot be read. */
@@ -144,14 +173,18 @@ export class KafkaConsumer {
   async close(commit: () => Promise<void>): Promise<void> {
     this.#isClosing = true;
     this.#cancelRetry();
-    this.#cancelEndOffsets();
+    this.#endOffsets?.close();
+    for (const { topic, partition } of this.#assigned.values())
+      this.#consumer?.pause([{ topic, partitions: [partition] }]);
     await Promise.allSettled(this.#processing);
+    await this.#within(LAST_COMMIT_MS, commit());
+    await this.#within(LEAVE_MS, this.#disconnect());
+  }
+
+  async #within(timeoutMs: number, work: Promise<void>): Promise<void> {
     const { promise: late, resolve } = Promise.withResolvers<void>();
-    const cancel = this.#options.clock.after(LEAVE_MS, resolve);
-    const leave = commit()
-      .catch(() => {})
-      .then(() => this.#disconnect());
-    await Promise.race([leave, late]);
+    const cancel = this.#options.clock.after(timeoutMs, resolve);
+    await Promise.race([work.catch(() => {}), late]);
     cancel();
   }
 
@@ -169,7 +202,7 @@ export class KafkaConsumer {
         partitionsConsumedConcurrently: CONCURRENT,
         eachBatch: (payload) => this.#processBatch(payload),
       });
-      this.#pollEndOffsets(consumer);
+      if (this.#consumer === consumer && !this.#isClosing) this.#watchEndOffsets();
     } catch (error) {
       if (this.#consumer === consumer) this.#restart(kafka, error);
     }
@@ -196,9 +229,18 @@ export class KafkaConsumer {
       allowAutoTopicCreation: false,
       retry: { ...GROUP_RETRY, restartOnFailure: () => Promise.resolve(false) },
     });
-    const { GROUP_JOIN, REBALANCING, CRASH } = consumer.events;
+    const { GROUP_JOIN, HEARTBEAT, END_BATCH_PROCESS, REBALANCING, CRASH } = consumer.events;
     consumer.on(GROUP_JOIN, ({ payload }) => {
       if (this.#consumer === consumer) this.#joined(payload.memberId, payload.memberAssignment);
+    });
+    consumer.on(HEARTBEAT, () => {
+      if (this.#consumer === consumer) this.#lease.recordResponse();
+    });
+    consumer.on(END_BATCH_PROCESS, ({ payload }) => {
+      const isRead =
+        this.#consumer === consumer && this.#assigned.get(keyOf(payload))?.isPositioned;
+      if (isRead && payload.batchSize === 0)
+        this.#options.onSkipped(payload, Number(payload.lastOffset) + 1);
     });
     consumer.on(REBALANCING, () => this.#options.onRebalance());
     consumer.on(CRASH, ({ payload }) => {
@@ -211,7 +253,7 @@ export class KafkaConsumer {
   #restart(kafka: Kafka, error: unknown): void {
     if (this.#isClosing) return;
     this.#options.onStatus(kafkaErrorText(error));
-    this.#cancelEndOffsets();
+    this.#endOffsets?.close();
     this.#replaceAssignments(new Map());
     void this.#disconnect();
     this.#cancelRetry = this.#options.clock.after(RETRY_MS, () => void this.#run(kafka));
@@ -228,6 +270,7 @@ export class KafkaConsumer {
   #joined(member: string, assignment: Readonly<Record<string, readonly number[]>>): void {
     const isKnown = member === this.#member;
     this.#member = member;
+    this.#lease.recordResponse();
     const assigned = new Map<string, Assignment>();
     for (const [topic, partitions] of Object.entries(assignment)) {
       for (const partition of partitions) {
@@ -253,7 +296,8 @@ export class KafkaConsumer {
   /** Pauses the partitions until their start offsets are known. */
   #position(partitions: readonly Assignment[]): void {
     for (const one of partitions) this.#pause(one);
-    for (const [topic, own] of Map.groupBy(partitions, (one) => one.topic)) {
+    const waiting = partitions.filter(({ isPositioning }) => isPositioning !== true);
+    for (const [topic, own] of Map.groupBy(waiting, (one) => one.topic)) {
       void this.#positionTopic(topic, own);
     }
   }
@@ -276,25 +320,33 @@ export class KafkaConsumer {
     const numbers = partitions.map(({ partition }) => partition);
     const isCurrent = (one: Assignment): boolean =>
       this.#isAssigned(one) && !one.isPositioned && this.#consumer === consumer;
-    try {
-      const offsets = await fetchOffsets(cluster, this.#options.group, topic, numbers);
-      for (const [i, offset] of offsets.entries()) {
-        const one = partitions[i];
-        if (one === undefined || !isCurrent(one)) continue;
-        const next = await (one.isOutOfRange
-          ? this.#options.onOutOfRange(offset)
-          : this.#options.onAssigned(offset));
-        if (!isCurrent(one)) continue;
-        this.#seek(one, next);
-        one.isPositioned = true;
-        one.isOutOfRange = false;
-        consumer.resume([{ topic, partitions: [one.partition] }]);
-      }
-      if (this.#consumer === consumer) this.#options.onStatus(undefined);
-    } catch (error) {
-      this.#options.onStatus(kafkaErrorText(error));
-      this.#positionLater(partitions);
-    }
+    const position = async (one: Assignment, offsets: AssignedPartition): Promise<void> => {
+      if (!isCurrent(one)) return;
+      const next = await (one.isOutOfRange
+        ? this.#options.onOutOfRange(offsets)
+        : this.#options.onAssigned(offsets));
+      if (!isCurrent(one) || this.#isClosing) return;
+      this.#seek(one, next);
+      one.isPositioned = true;
+      one.isOutOfRange = false;
+      consumer.resume([{ topic, partitions: [one.partition] }]);
+    };
+    for (const one of partitions) one.isPositioning = true;
+    const lookup = fetchOffsets(cluster, this.#options.group, topic, numbers);
+    // One partition may wait for its checkpoint, which must not delay the others.
+    const results = await Promise.allSettled(
+      partitions.map(async (one, i) => {
+        try {
+          await position(one, (await lookup)[i] as AssignedPartition);
+        } finally {
+          one.isPositioning = false;
+        }
+      }),
+    );
+    if (this.#consumer !== consumer) return;
+    const failure = results.find((result) => result.status === "rejected");
+    this.#options.onStatus(failure && kafkaErrorText(failure.reason));
+    if (failure !== undefined) this.#positionLater(partitions);
   }
 
   #positionLater(partitions: readonly Assignment[]): void {
@@ -354,18 +406,11 @@ export class KafkaConsumer {
     }
   }
 
-  #pollEndOffsets(consumer: Consumer): void {
-    this.#cancelEndOffsets = this.#options.clock.after(END_OFFSETS_MS, async () => {
-      for (const [topic, own] of Map.groupBy(this.#assigned.values(), (one) => one.topic)) {
-        const numbers = own.map(({ partition }) => partition);
-        const cluster = this.#cluster;
-        const ends =
-          cluster && (await fetchBoundaryOffsets(cluster, topic, numbers, false).catch(() => []));
-        for (const [partition, end] of ends ?? [])
-          this.#options.onEndOffset({ topic, partition }, end);
-      }
-      if (this.#consumer === consumer && !this.#isClosing) this.#pollEndOffsets(consumer);
-    });
+  #watchEndOffsets(): void {
+    const { clock, onEndOffset } = this.#options;
+    const partitions = (): Iterable<Assignment> => this.#assigned.values();
+    const cluster = this.#cluster;
+    this.#endOffsets = cluster && new EndOffsets({ clock, cluster, partitions, onEndOffset });
   }
 }
 

@@ -5,6 +5,8 @@ import type { TopicPartition } from "./sticky-assigner.ts";
 
 /** A newly assigned partition and its offsets. */
 export interface AssignedPartition extends TopicPartition {
+  /** The ID of the Kafka cluster, or "" if its brokers report none. */
+  readonly clusterId: string;
   /** The group's committed offset, or `undefined` if it has none. */
   readonly committed: number | undefined;
   /** The metadata of that commit, or an empty string. */
@@ -25,7 +27,8 @@ export async function fetchOffsets(
 ): Promise<readonly AssignedPartition[]> {
   const coordinator = await cluster.findGroupCoordinator({ groupId });
   const requested = partitions.map((partition) => ({ partition, offset: "-1" }));
-  const [committed, starts, ends] = await Promise.all([
+  const [metadata, committed, starts, ends] = await Promise.all([
+    (cluster as unknown as WithMetadata).metadata({ topics: [topic] }),
     coordinator.offsetFetch({ groupId, topics: [{ topic, partitions: requested }] }),
     fetchBoundaryOffsets(cluster, topic, partitions, true),
     fetchBoundaryOffsets(cluster, topic, partitions, false),
@@ -39,6 +42,7 @@ export async function fetchOffsets(
     return {
       topic,
       partition,
+      clusterId: metadata.clusterId ?? "",
       committed: offset < 0 ? undefined : offset,
       note: own?.metadata ?? "",
       start: starts.get(partition) ?? 0,
@@ -51,6 +55,11 @@ export async function fetchOffsets(
       },
     };
   });
+}
+
+/** The types of kafkajs omit the argument and the `clusterId` field. */
+interface WithMetadata {
+  metadata(request: { topics: readonly string[] }): Promise<{ clusterId?: string | null }>;
 }
 
 interface Committed {

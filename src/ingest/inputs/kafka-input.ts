@@ -5,7 +5,11 @@
  * is still waiting for its cluster tasks would commit offsets for unprocessed records.
  */
 
-import { KafkaConsumer } from "#clients/kafka/consumer.ts";
+import {
+  type GroupConsumer,
+  KafkaConsumer,
+  type KafkaConsumerOptions,
+} from "#clients/kafka/consumer.ts";
 import { type KafkaCluster, kafkaOptions } from "#clients/kafka/options.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { KafkaInputConfig } from "#config/sections/inputs.ts";
@@ -28,6 +32,8 @@ export interface KafkaInputDeps {
   readonly engine: PartitionedEngine;
   /** False while this member must not join consumer groups. */
   readonly takesPart: () => boolean;
+  /** Replaces the real client in the simulator. */
+  readonly createConsumer?: (options: KafkaConsumerOptions) => GroupConsumer;
 }
 
 /** The default timeout for connections and requests, in ms. */
@@ -52,7 +58,7 @@ export class KafkaInput {
   readonly #deps: KafkaInputDeps;
   readonly #cluster: KafkaCluster;
   readonly #reader: PartitionReader;
-  #consumer: KafkaConsumer | undefined;
+  #consumer: GroupConsumer | undefined;
   #leaving: Promise<void> | undefined;
   #cancelTicks: Cancel = () => {};
   /** Consecutive checks with a task (positive) or without one (negative). */
@@ -90,8 +96,8 @@ export class KafkaInput {
 
   /** Rejects for files that cannot be read. */
   async open(): Promise<number> {
-    const { clock } = this.#deps;
-    await kafkaOptions(this.#cluster, clock);
+    const { clock, createConsumer } = this.#deps;
+    if (createConsumer === undefined) await kafkaOptions(this.#cluster, clock);
     this.#cancelTicks = everyAligned(clock, TICK_MS, () => this.#tick());
     return 0;
   }
@@ -118,7 +124,8 @@ export class KafkaInput {
     const { group, topics } = this.#section;
     const reader = this.#reader;
     reader.open();
-    const consumer = new KafkaConsumer({
+    const { createConsumer = (options) => new KafkaConsumer(options) } = this.#deps;
+    const consumer = createConsumer({
       group,
       topics,
       clock: this.#deps.clock,
@@ -131,6 +138,7 @@ export class KafkaInput {
       onRebalance: () => void reader.commit().catch(() => {}),
       onBatch: (batch) => reader.take(batch),
       onEndOffset: (partition, end) => reader.reaches(partition, end),
+      onSkipped: () => {},
       onStatus: (problem) => this.#reportStatus(problem),
       onPartitionError: (topic, partition, problem) =>
         this.#reportPartition(topic, partition, problem),

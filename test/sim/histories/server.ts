@@ -1,6 +1,7 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
 import type { HandlerKind } from "#alert/handlers/handler.ts";
+import type { GroupConsumer, KafkaConsumerOptions } from "#clients/kafka/consumer.ts";
 import { MajorityClock } from "#cluster/majority-clock.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -11,6 +12,7 @@ import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { BatchSource, IoPorts } from "#engine/io-ports.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
 import { publish } from "#handlers/kinds/publish.ts";
+import { KafkaInput } from "#ingest/inputs/kafka-input.ts";
 import type { Log } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { Dbrp } from "#model/dbrp.ts";
@@ -38,6 +40,11 @@ export interface ServerDeps {
   readonly settings?: Partial<ClusterSettings>;
   /** The databases that Kafka feeds. */
   readonly partitioned?: readonly Dbrp[];
+  /** Reads the `[[kafka-input]]` of `config`, which replaces the default one. */
+  readonly kafka?: {
+    readonly config: DaemonConfig;
+    createConsumer(options: KafkaConsumerOptions): GroupConsumer;
+  };
   readonly log: Log;
   queries?(clock: MemberClock): BatchSource;
   readonly posts?: IoPorts["posts"];
@@ -60,6 +67,7 @@ export class Server implements Program {
   /** The API would be listening. */
   isReady = false;
   monitoring: ReturnType<WiredMember["monitor"]> | undefined;
+  kafka: KafkaInput | undefined;
   readonly #store: KillableStore;
   readonly #wired: WiredMember;
 
@@ -82,7 +90,7 @@ export class Server implements Program {
     this.#wired = wireMember({
       ...common,
       store,
-      config: deps.config ?? config,
+      config: deps.config ?? deps.kafka?.config ?? config,
       hasSources: deps.config !== undefined,
       hostname: `m${member.index}`,
       membership,
@@ -108,8 +116,23 @@ export class Server implements Program {
     membership.open(registry);
     void startTasks(features).then(() => {
       if (deps.isMonitored ?? deps.config !== undefined) this.monitoring = this.#wired.monitor();
+      if (deps.kafka) this.#readKafka(deps.kafka, log);
       this.isReady = true;
     });
+  }
+
+  #readKafka({ config, createConsumer }: ServerDeps["kafka"], log: Log): void {
+    const [section] = config["kafka-input"];
+    this.kafka = new KafkaInput(section, {
+      clock: this.clock,
+      log,
+      rp: section["retention-policy"],
+      engine: this.engine,
+      checkpoints: this.tasks.checkpoints,
+      takesPart: () => !this.#wired.suspension.isSuspended,
+      createConsumer,
+    });
+    void this.kafka.open();
   }
 
   get sweepRepairs(): number {
@@ -124,6 +147,7 @@ export class Server implements Program {
   /** Shuts down as on SIGTERM. The caller then ends the process. */
   async stop(): Promise<void> {
     this.isReady = false;
+    if (this.kafka) await this.kafka.close();
     await this.#wired.close();
     this.#store.commitNow();
   }

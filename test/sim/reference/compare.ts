@@ -15,8 +15,14 @@ export interface Difference {
   readonly text: string;
 }
 
+/** The plan of one server that gets every point directly. */
+export function referenceOf(plan: Plan): Plan {
+  const direct = { gets: undefined, partitionOf: undefined, kafka: undefined };
+  return { ...plan, ...direct, members: 1, faults: [] };
+}
+
 export function compare(plan: Plan, play = new Play(plan)): Difference[] {
-  const alone = { ...plan, members: 1, faults: [], gets: undefined, partitionOf: undefined };
+  const alone = referenceOf(plan);
   // Nothing is in flight at this point of a second.
   const historiesOf = (one: Play) => one.runUntil(plan.seconds + 0.4).histories();
   const expected = historiesOf(new Play(alone));

@@ -4,11 +4,11 @@ import { SeededRandom } from "#lib/random.ts";
 import { type Draw, type Fault, type Plan, randomPlan, STREAM, THRESHOLDS } from "./plan.ts";
 
 const HOSTS = ["a", "b", "c", "d"];
-const flagged = (condition) => `|eval(lambda: if(${condition}, 2.0, 0.0)).as('v')`;
+export const flagged = (condition) => `|eval(lambda: if(${condition}, 2.0, 0.0)).as('v')`;
 const OTHER = "stream|from().measurement('n').groupBy('host')";
 
 /** Each step turns `v` into a new `v`, which is 0 while the host is healthy and 2 once it is critical. */
-const STEPS: Record<string, (draw: Draw) => string> = {
+export const STEPS: Record<string, (draw: Draw) => string> = {
   duration: (draw) =>
     `|stateDuration(lambda: "v" > 0.5)${flagged(`"state_duration" >= ${draw(3, 12)}`)}`,
   count: (draw) => `|stateCount(lambda: "v" > 0.5)${flagged(`"state_count" >= ${draw(2, 4)}`)}`,
@@ -26,14 +26,14 @@ const STEPS: Record<string, (draw: Draw) => string> = {
 };
 
 /** No restart of these can be told from a recovery, so they run only while their state survives. */
-const TOTALS: Record<string, (draw: Draw) => string> = {
+export const TOTALS: Record<string, (draw: Draw) => string> = {
   total: (draw) => `|cumulativeSum('v').as('v')${flagged(`int("v") / ${draw(15, 40)} % 2 == 1`)}`,
   counter: (draw) => flagged(`count() / ${draw(15, 40)} % 2 == 1`),
   sigma: () => flagged(`sigma("v") > 1.0`),
   changes: () => "|changeDetect('v')",
 };
 
-const SOURCES = [
+export const SOURCES = [
   STREAM,
   STREAM,
   `var other = ${OTHER}\n${STREAM}|join(other).as('m', 'n')|eval(lambda: "m.v" * "n.v").as('v')`,
@@ -42,7 +42,7 @@ const SOURCES = [
   `var other = ${STREAM}|sum('v').as('v')\n${STREAM}|union(other)`,
 ];
 
-const ALERTS: readonly ((draw: Draw) => string)[] = [
+export const ALERTS: readonly ((draw: Draw) => string)[] = [
   () => THRESHOLDS,
   () => `|alert().crit(lambda: "v" > 1).critReset(lambda: "v" < 0.5)`,
   (draw) => `${THRESHOLDS}.for(${draw(3, 12)}s).keepFiringFor(${draw(0, 9)}s)`,
@@ -51,7 +51,7 @@ const ALERTS: readonly ((draw: Draw) => string)[] = [
 /** The field `v` is missing while its value is 1. */
 const LACKING = `var all = ${STREAM}\nvar lacking = all|where(lambda: "v" == 1)|delete().field('v')
   all|where(lambda: "v" != 1)|union(lacking)`;
-const SILENCE = [
+export const SILENCE = [
   `${STREAM}|deadman(0.0, 5s)`,
   ...["fire", "resolve", "keep"].flatMap((mode) => [
     `${STREAM}${THRESHOLDS}.missingData('${mode}', 6s)`,

@@ -28,8 +28,15 @@ type Overload = "starve" | "trickle" | "overload";
 /** A member that is `remove`d is killed first. */
 type Membership = "join" | "remove";
 
+/** See `KafkaSite.begin`. */
+type KafkaFault = "broker" | "lag" | "lost disk" | "kill in save" | "more partitions";
+
 export interface Fault {
-  readonly kind: (typeof FAULT_KINDS | typeof SENDER_FAULT_KINDS)[number] | Membership | Overload;
+  readonly kind:
+    | (typeof FAULT_KINDS | typeof SENDER_FAULT_KINDS)[number]
+    | Membership
+    | Overload
+    | KafkaFault;
   readonly member: number;
   readonly atMs: number;
   readonly forMs: number;
@@ -50,6 +57,16 @@ export interface TaskPlan {
 export interface Sent {
   readonly time: number;
   readonly value: number | undefined;
+}
+
+export interface KafkaSetup {
+  readonly partitions: number;
+  /** True if the measurements `m` and `n` have a topic each. */
+  readonly hasTwoTopics?: boolean;
+  /** True if agents write each point to a random partition, as Telegraf does by default. */
+  readonly isUnkeyed?: boolean;
+  /** `[task] snapshot-interval`. */
+  readonly snapshotSeconds: number;
 }
 
 export interface Plan {
@@ -76,6 +93,10 @@ export interface Plan {
   isBuffered?(member: number): boolean;
   /** The hosts of each agent. By default, one agent has `HOSTS`. */
   readonly agents?: readonly (readonly string[])[];
+  /** If set, the members read the points from Kafka. */
+  readonly kafka?: KafkaSetup;
+  /** Scripts that replace those of cluster tasks, also on the reference server. */
+  readonly edits?: readonly (TaskPlan & { readonly atMs: number })[];
   /** The task whose alerts also go through `route-topics` to a rota group. */
   readonly routed?: string;
   /** The timing keys of that route, in YAML. */

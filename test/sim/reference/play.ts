@@ -8,6 +8,7 @@ import { SimCluster, serverOf } from "../histories/sim-cluster.ts";
 import type { SimMember } from "../world/sim-member.ts";
 import { Output } from "./agent.ts";
 import { databases } from "./databases.ts";
+import { KafkaSite } from "./kafka-site.ts";
 import { type Fault, HOSTS, type Plan } from "./plan.ts";
 import { SlowInput } from "./slow-input.ts";
 
@@ -18,8 +19,15 @@ export const EPOCH_MS = 1_700_000_020_000;
 const routesOf = (timing: string) => `route: {receiver: team, group_by: [alertname], ${timing}}
 receivers: [{name: team, rota_configs: [{rota: ops, group: true}]}]`;
 
+const unchanged = { id: "", templateId: "", status: "", dbrps: [], vars: {} };
+
+const whole = (id: string, start: string) =>
+  `${start}.id('{{ index .Tags "host" }}').message('tick {{ .Time.Unix }}')
+        .details('').stateChangesOnly().topic('${id}').receiver('${id}-inline')`;
+
 export class Play {
   readonly sim: SimCluster;
+  kafka: KafkaSite | undefined;
   readonly #plan: Plan;
   readonly #receivers: Receivers[] = [];
   readonly #unplugged = new Set<number>();
@@ -53,9 +61,11 @@ export class Play {
         canConnect: async () => isReachable(),
         settings: { routeTopics: plan.routed ? [plan.routed] : [] },
         onStorageOperation() {},
+        ...this.kafka?.depsOf(member),
       };
     });
     this.sim = sim;
+    this.kafka = plan.kafka && new KafkaSite(sim, plan.kafka, (member) => this.#start(member));
     this.outputs = sim.members.map((member) =>
       (plan.agents ?? [HOSTS]).map(
         (_, agent) => new Output(sim.clock, (text) => this.write(member.index, text, agent)),
@@ -73,6 +83,17 @@ export class Play {
     for (const member of sim.ready()) member.run(() => void this.#define(member));
     for (const fault of plan.faults) {
       sim.clock.after(fault.atMs, () => sim.clock.after(fault.forMs, this.#begin(fault)));
+    }
+    for (const { atMs, id, script } of plan.edits ?? []) {
+      const edit = (member = sim.ready()[0]) =>
+        member.run(
+          () =>
+            void serverOf(member).tasks.tasks.update(id, {
+              ...unchanged,
+              script: whole(id, script),
+            }),
+        );
+      sim.clock.after(atMs, edit);
     }
     sim.clock.after(500, () => this.#feed(0));
   }
@@ -110,8 +131,7 @@ export class Play {
   async #define(member: SimMember): Promise<void> {
     const { tasks, handlers } = serverOf(member).tasks;
     for (const { id, script: start, isLocal = false } of this.#plan.tasks) {
-      const script = `${start}.id('{{ index .Tags "host" }}').message('tick {{ .Time.Unix }}')
-        .details('').stateChangesOnly().topic('${id}').receiver('${id}-inline')`;
+      const script = whole(id, start);
       const task = { id, script, cluster: !isLocal, templateId: "", vars: {}, dbrps: [DBRP] };
       if (isLocal || member.index === 0) await tasks.create({ ...task, status: "enabled" });
       const handler = { id, topic: id, kind: "receiver", match: "", options: { name: id } };
@@ -142,7 +162,8 @@ export class Play {
         lines: `m,host=${host} v=${value},total=${total} ${time}\nn,host=${host} v=1 ${time}\n`,
       };
     });
-    for (const { index } of members) {
+    this.kafka?.produce(points);
+    for (const { index } of this.kafka ? [] : members) {
       const own = points.filter(
         ({ host }) => gets(index, host, second) && !(host === "a" && this.#withoutHost.has(index)),
       );
@@ -170,7 +191,10 @@ export class Play {
   }
 
   /** Returns the function that repairs the fault. */
-  #begin({ kind, member: index, skewMs = 0, capacity = 0 }: Fault): () => void {
+  #begin(fault: Fault): () => void {
+    const repair = this.kafka?.begin(fault);
+    if (repair !== undefined) return repair;
+    const { kind, member: index, skewMs = 0, capacity = 0 } = fault;
     const { clock, members, network } = this.sim;
     const member = members[index];
     switch (kind) {

@@ -6,6 +6,7 @@
 
 import { parseArgs } from "node:util";
 import { compare } from "./compare.ts";
+import { kafkaPlan } from "./kafka-plan.ts";
 import { movesPlan, visitsPlan } from "./moves-plan.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
 import { partitionPlan } from "./partition-plan.ts";
@@ -35,6 +36,7 @@ const plans = {
   backlog: backlogPlan,
   partitions: partitionPlan,
   moves: movesPlan,
+  kafka: kafkaPlan,
   visits: visitsPlan,
   overload: overloadPlan,
   ...ORDER_PLANS,
