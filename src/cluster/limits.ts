@@ -117,7 +117,9 @@ export const NAME_LOG_MS = 60_000;
 /** A member follows the others if its clock differs by more than this, and theirs by at most `CLOCKS_AGREE_MS`. */
 export const CLOCK_WRONG_MS = 10_000;
 export const CLOCKS_AGREE_MS = 5_000;
-/** A starting member waits this long for the clocks of the others. */
+/** After a start, a suspension or a clock step, a member sends nothing while it waits for the clocks of the others. */
+export const CLOCK_WAIT_MS = 5_000;
+/** A starting member spends this much of that wait before it opens anything. */
 export const STARTUP_CLOCK_WAIT_MS = 2_000;
 /** A member whose clock is further ahead of the others keeps it. This covers a wrong time zone. */
 export const CLOCK_AHEAD_MAX_MS = 24 * 60 * 60 * 1_000;

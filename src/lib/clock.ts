@@ -25,6 +25,23 @@ export interface Clock {
    * must not throw.
    */
   after(delayMs: number, run: () => void): Cancel;
+  /** Present if the wall time is checked against the other members of a cluster. */
+  readonly check?: ClockCheck;
+}
+
+export interface ClockCheck {
+  /** True while the wall time is in doubt, and other members may soon tell the right time. */
+  readonly isWaiting: boolean;
+  /** The listener is called as soon as a time that was in doubt has been corrected. */
+  onCorrection(listener: (correction: ClockCorrection) => void): void;
+}
+
+/** Only the times that were taken from the clock since `sinceMs` are wrong. Older ones are right. */
+export interface ClockCorrection {
+  /** How far the clock was ahead, in whole ms. Negative if it was behind. */
+  readonly aheadMs: number;
+  /** Monotonic, ms. */
+  readonly sinceMs: number;
 }
 
 /**

@@ -5,7 +5,8 @@
  * - `current`: it is connected to a peer, or no peer is running.
  * - `alone`: its peers are silent, but it reaches receivers. It acts on what it knows.
  * - `offline`: it reaches neither. What it does not hear is no evidence of anything.
- * - `returning`: it syncs after a start, a pause, being offline, or a peer's first reconnect.
+ * - `returning`: it syncs after a start, a pause, being offline, or a peer's first reconnect. Or it
+ *   waits for the clocks of its peers.
  */
 
 import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
@@ -84,6 +85,8 @@ export class Standing {
   /** When each wait since the last successful sync began. */
   #unsyncedWaits: readonly number[] = [];
   #waiters: (() => void)[] = [];
+  /** True if something was held back for the clock since the last update. */
+  #hasAwaitedClock = false;
   #isClosed = false;
   /** When this member was last offline, in monotonic ms. */
   offlineAtMs = Number.NEGATIVE_INFINITY;
@@ -96,7 +99,7 @@ export class Standing {
   open(): void {
     const { membership, rpc } = this.#deps;
     serve(rpc, readStanding, () => ({
-      isStale: this.isReturning && this.#return?.cause !== "reconnect",
+      isStale: this.#isSyncing && this.#return?.cause !== "reconnect",
     }));
     rpc.onConnectionChange((peer, state) => this.#followLink(peer, state));
     membership.onChange(() => this.#followMembers());
@@ -113,6 +116,12 @@ export class Standing {
 
   /** Nothing is sent meanwhile. In the other states, each receiver is checked separately. */
   get isReturning(): boolean {
+    const awaitsClock = this.#deps.clock.check?.isWaiting === true;
+    this.#hasAwaitedClock ||= awaitsClock;
+    return this.#isSyncing || awaitsClock;
+  }
+
+  get #isSyncing(): boolean {
     // After a pause, another timer may run before the tick does.
     if (this.#cancelTicks !== undefined) this.#detectPause();
     return this.#return !== undefined;
@@ -180,7 +189,7 @@ export class Standing {
   #followLink(peer: MemberId, state: LinkState): void {
     const wasSilent = this.#silent.delete(peer);
     if (state === "lost") this.#silent.add(peer);
-    if (state === "up" && this.#isIsolated && !this.isReturning) {
+    if (state === "up" && this.#isIsolated && !this.#isSyncing) {
       if (this.#hasNoNetwork) this.#begin("offline");
       else if (wasSilent) this.#begin("reconnect");
     }
@@ -204,14 +213,18 @@ export class Standing {
       this.#holdUntilMs =
         nowMs + (nowMs - this.#inputMs < SILENCE_MAX_MS / 2 ? 0 : OFFLINE_HOLD_MS_MAX);
     this.#isIsolated = peers.length > 0 && peers.every((id) => rpc.links.get(id) !== "up");
-    if (receivers.hasReturned && !this.isReturning) this.#begin("offline");
+    if (receivers.hasReturned && !this.#isSyncing) this.#begin("offline");
     receivers.watch(this.#isIsolated);
     if (this.#hasNoNetwork) {
       if (nowMs - this.offlineAtMs > PROCESS_PAUSE_MS)
         log.warn("this member reaches neither other members nor its receivers");
       this.offlineAtMs = nowMs;
     }
-    const current = this.isReturning ? this.#return : undefined;
+    if (this.#hasAwaitedClock && !this.isReturning) {
+      this.#hasAwaitedClock = false;
+      this.#deps.resumed();
+    }
+    const current = this.#isSyncing ? this.#return : undefined;
     if (current === undefined) receivers.release();
     else if (peers.every((id) => current.synced.has(id))) this.#succeed();
     else if (nowMs < current.untilMs) for (const peer of peers) void this.#sync(current, peer);
@@ -265,7 +278,7 @@ export class Standing {
       syncing.add(peer);
       if (await sync(peer)) synced.add(peer);
       syncing.delete(peer);
-      if (synced.has(peer) && this.isReturning && this.#return === current) {
+      if (synced.has(peer) && this.#isSyncing && this.#return === current) {
         if (isEnough) this.#succeed();
         else this.#update();
       }

@@ -8,7 +8,7 @@
 import { ClockJumpDetector } from "#alert/escalation/clock-jump.ts";
 import type { RecordStore } from "#alert/ports.ts";
 import { type Decided, RecordEdits } from "#alert/record-edits.ts";
-import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";
+import { type Cancel, type Clock, type ClockCorrection, every, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -72,8 +72,10 @@ export class SilenceService implements SilenceDefinitions {
   readonly #clockJumps: ClockJumpDetector;
   /** The IDs of the silences that have not started. */
   readonly #pending = new Set<string>();
-  /** The IDs of the silences from other members that are not on disk. */
+  /** The IDs of the silences that are not on disk as they are in memory. */
   readonly #unwritten = new Set<string>();
+  /** When this process put each silence into its own time, in monotonic ms. */
+  readonly #timedAtMs = new WeakMap<Silence, number>();
   #cancelSweep: Cancel = () => {};
   #cancelClock: Cancel = () => {};
 
@@ -90,6 +92,7 @@ export class SilenceService implements SilenceDefinitions {
     const { clock } = this.#deps;
     this.#cancelSweep = every(clock, SILENCES_SWEEP_MS, sweep);
     this.#clockJumps.backMs();
+    clock.check?.onCorrection((correction) => this.#followCorrection(correction));
     this.#cancelClock = everyAligned(clock, SILENCES_CLOCK_MS, () => {
       this.#followClock();
       this.#announceStarts();
@@ -102,6 +105,7 @@ export class SilenceService implements SilenceDefinitions {
   async close(): Promise<void> {
     this.#cancelSweep();
     this.#cancelClock();
+    this.#edits.run(() => this.#writeAgain()).catch(() => {});
     await this.#edits.close();
   }
 
@@ -201,12 +205,10 @@ export class SilenceService implements SilenceDefinitions {
    */
   apply(change: SilenceChange): Promise<boolean> {
     return this.#edits.run(async () => {
-      const { silences, clock, store } = this.#deps;
+      const { silences, clock } = this.#deps;
       if (!silences.wants(change, clock.now())) return false;
       this.#update(change);
-      this.#unwritten.add(change.silence.id);
-      await store.put(change);
-      this.#unwritten.delete(change.silence.id);
+      await this.#store(change);
       return true;
     });
   }
@@ -253,11 +255,21 @@ export class SilenceService implements SilenceDefinitions {
   }
 
   async #writeAgain(): Promise<void> {
-    const { silences, store } = this.#deps;
-    for (const change of silences.all()) {
-      if (this.#unwritten.has(change.silence.id)) await store.put(change);
-    }
+    const { silences } = this.#deps;
+    const changes = silences.all().filter(({ silence }) => this.#unwritten.has(silence.id));
     this.#unwritten.clear();
+    // A silence that is moved during the write is marked again.
+    await Promise.all(changes.map((change) => this.#store(change)));
+  }
+
+  /** Rejects if the disk is full. The silence is then stored later. */
+  async #store(change: SilenceChange): Promise<void> {
+    try {
+      await this.#deps.store.put(change);
+    } catch (error) {
+      this.#unwritten.add(change.silence.id);
+      throw error;
+    }
   }
 
   #stamped({ periodSetMs: _, ...silence }: Silence): Silence {
@@ -268,9 +280,10 @@ export class SilenceService implements SilenceDefinitions {
   }
 
   #update(change: SilenceChange): void {
-    const { onUpdate, silences } = this.#deps;
+    const { clock, onUpdate, silences } = this.#deps;
     const { silence } = change;
     const before = silences.get(silence.id);
+    this.#timedAtMs.set(silence, clock.monoMs());
     this.#put(change);
     onUpdate?.({ ...change, before });
   }
@@ -299,19 +312,27 @@ export class SilenceService implements SilenceDefinitions {
    */
   #followClock(): void {
     const backMs = this.#clockJumps.backMs();
-    if (backMs === 0) return;
-    const { silences, store, log } = this.#deps;
-    const run = async (): Promise<void> => {
-      for (const { silence, version } of silences.all()) {
-        const ours = { silence: inOurTime(silence, backMs), version };
-        if (ours.silence.startsNow !== true && ours.silence.endsByClock !== true) continue;
-        silences.put(ours);
-        await store.put(ours);
-      }
-    };
-    this.#edits.run(run).catch((error: unknown) => {
-      log.error("failed to store silences", { err: errorMessage(error) });
-    });
+    if (backMs > 0) this.#move(this.#deps.silences.all(), backMs);
+  }
+
+  /** The silences from before the clock went wrong are right, and stay as they are. */
+  #followCorrection({ aheadMs, sinceMs }: ClockCorrection): void {
+    // The next tick must not take the correction for a step.
+    this.#clockJumps.backMs();
+    const isWrong = ({ silence }: SilenceChange): boolean =>
+      (this.#timedAtMs.get(silence) ?? Number.NEGATIVE_INFINITY) >= sinceMs;
+    this.#move(this.#deps.silences.all().filter(isWrong), aheadMs);
+  }
+
+  #move(changes: readonly SilenceChange[], backMs: number): void {
+    const { clock, silences } = this.#deps;
+    for (const { silence, version } of changes) {
+      if (silence.startsNow !== true && silence.endsByClock !== true) continue;
+      const moved = inOurTime(silence, backMs);
+      silences.put({ silence: moved, version });
+      this.#timedAtMs.set(moved, clock.monoMs());
+      this.#unwritten.add(silence.id);
+    }
   }
 
   async #sweep(): Promise<void> {

@@ -70,8 +70,6 @@ export async function openCluster(base: Base, closers: Closers): Promise<OpenClu
   for (const warning of exposureWarnings(settings, membership)) log.warn(warning);
   const rpc: PeerPool = makeRpc(options, log, membership, closers);
   run.clock.follow({ membership, rpc });
-  // A busy connection would send its first ping only after half a minute.
-  rpc.onConnectionChange((_, state) => state === "up" && rpc.readClocks());
   await readStartupClocks(run.clock, rpc, membership.view());
   const needsPorts = !membership.isAlone || settings.autoJoin !== undefined;
   const names = makeOwnNames(options, log, needsPorts);

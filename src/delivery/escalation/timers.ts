@@ -175,8 +175,7 @@ export function forgetKeptPage(record: LogRecord): boolean {
  */
 export function followClock(record: LogRecord, nowMs: number, backMs: number): boolean {
   const { escalation, refresh, sent } = record;
-  const latestMs = Math.max(escalation?.sinceMs ?? 0, sent?.atMs ?? 0);
-  if (backMs === 0 && latestMs <= nowMs + CLOCK_JUMP_MS) return false;
+  if (backMs === 0 && !hasFutureTimes(record, nowMs)) return false;
   if (escalation !== undefined && escalation.sinceMs !== AT_ONCE) {
     escalation.sinceMs = Math.min(nowMs, escalation.sinceMs - backMs);
   }
@@ -187,6 +186,10 @@ export function followClock(record: LogRecord, nowMs: number, backMs: number): b
   if (sent !== undefined) record.sent = withTimes(sent, (ms) => Math.min(nowMs, ms - backMs));
   if (refresh !== undefined) record.refresh = { ...refresh, atMs: refresh.atMs - backMs };
   return true;
+}
+
+export function hasFutureTimes({ escalation, sent }: LogRecord, nowMs: number): boolean {
+  return Math.max(escalation?.sinceMs ?? 0, sent?.atMs ?? 0) > nowMs + CLOCK_JUMP_MS;
 }
 
 /** The alert's records for all people of the same on-call handler. Empty for other handlers. */

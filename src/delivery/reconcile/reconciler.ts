@@ -21,6 +21,7 @@ import {
   followClock,
   followSilence,
   forgetKeptPage,
+  hasFutureTimes,
   lineOf,
   noteQueued,
 } from "../escalation/timers.ts";
@@ -64,6 +65,7 @@ export class Reconciler {
     this.#wakeUps = new WakeUps(context, (record) => this.wake(record));
     this.#clockJumps = new ClockJumpDetector(context.clock);
     this.#budget = this.#newBudget();
+    context.clock.check?.onCorrection(({ aheadMs }) => this.#followCorrection(aheadMs));
   }
 
   /** Call once the handlers are attached and the events from before the restart are queued. */
@@ -497,16 +499,29 @@ export class Reconciler {
     this.#cancelTicks = everyAligned(this.#context.clock, RECONCILE_TICK_MS, () => this.#tick());
   }
 
-  #tick(): void {
+  /** The timers from before the clock went ahead are right. Moving them would escalate at once. */
+  #followCorrection(aheadMs: number): void {
+    if (aheadMs < 0) return;
+    // The next tick must not take the correction for a step.
+    this.#clockJumps.backMs();
+    const nowMs = this.#context.clock.now().ms;
+    this.#moveTimers((record) => (hasFutureTimes(record, nowMs) ? aheadMs : 0));
+  }
+
+  #moveTimers(backMsOf: (record: LogRecord) => number): void {
     const { clock, records } = this.#context;
-    const backMs = this.#clockJumps.backMs();
-    for (const log of backMs > 0 ? records.all() : []) {
+    for (const log of records.all()) {
       for (const record of log.records.values()) {
-        followClock(record, clock.now().ms, backMs);
-        if (record.escalation !== undefined) records.save(record, "soon");
+        const hasMoved = followClock(record, clock.now().ms, backMsOf(record));
+        if (hasMoved && record.escalation !== undefined) records.save(record, "soon");
         this.wake(record);
       }
     }
+  }
+
+  #tick(): void {
+    const backMs = this.#clockJumps.backMs();
+    if (backMs > 0) this.#moveTimers(() => backMs);
     this.#wakeUps.tick();
     this.#runSlice();
     if (this.retries.hasWork) {

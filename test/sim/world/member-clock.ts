@@ -1,4 +1,4 @@
-/** A process's clock in virtual time: it drifts with its host, stops counting nothing, and dies with its start. */
+/** A process's clock in virtual time: it drifts with its host, stops only in a suspension, and dies with its start. */
 
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
@@ -22,7 +22,7 @@ export class MemberClock implements Clock {
   }
 
   monoMs(): number {
-    return this.#member.localMs;
+    return this.#member.localMs - this.#member.suspendedMs;
   }
 
   now(): Time {
@@ -38,10 +38,14 @@ export class MemberClock implements Clock {
     // It depends only on the due time, so that simultaneous timers keep their order.
     const dueMs = Math.round(this.#scheduler.now + waitMs);
     const jitterMs = delayMs > 0 ? (JITTER_MS * (dueMs % 7)) / 7 : 0;
+    const dueMonoMs = this.monoMs() + delayMs;
+    const { suspendedMs } = this.#member;
     this.#scheduler.after(waitMs + LATE_MS + jitterMs, () => {
       if (cancelled || !this.#member.runs(this.#boot)) return;
       this.#member.run(() => {
-        if (!cancelled) run();
+        if (cancelled) return;
+        if (this.#member.suspendedMs === suspendedMs) run();
+        else this.after(dueMonoMs - this.monoMs(), () => cancelled || run());
       });
     });
     return () => {

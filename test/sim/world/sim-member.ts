@@ -109,6 +109,8 @@ export class SimMember implements Host {
   /** When its last pause ended, and how long that was, ms. */
   wokeAt = Number.NEGATIVE_INFINITY;
   sleptMs = 0;
+  /** How long its host has been suspended in total, ms. The program's monotonic clock omits that. */
+  suspendedMs = 0;
   /** Each step takes up to this long, milliseconds. */
   slowMs = 0;
   /** `[cluster] partition`. Senders split by `host`. */
@@ -279,6 +281,12 @@ export class SimMember implements Host {
   pause(): void {
     if (!this.paused) this.pausedAt = this.#world.clock.now;
     this.paused = true;
+  }
+
+  /** Ends a pause as a suspended VM does, in which only the wall clock has advanced. */
+  wake(): void {
+    if (this.paused) this.suspendedMs += this.#world.clock.now - this.pausedAt;
+    this.resume();
   }
 
   resume(): void {
