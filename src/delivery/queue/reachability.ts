@@ -207,7 +207,13 @@ export class Reachability implements ReceiverNetwork {
     const [beganMs, beganWallMs] = [this.#clock.monoMs(), this.#clock.now().ms];
     const wasConnected = this.#isolatedMs === undefined;
     host.isProbing = true;
+    // A DNS lookup hangs in a member that boots before its network. The probe still runs to its end,
+    // because the name server may only be slow.
+    const cancel = this.#clock.after(PROBES.timeoutMs, () => {
+      if (host.isInherited) this.#markUnreachable(host, beganWallMs);
+    });
     const connects = await this.canConnect(host.origin, PROBES.timeoutMs);
+    cancel();
     Object.assign(host, {
       isProbing: false,
       probeBeganMs: beganMs,
@@ -220,15 +226,18 @@ export class Reachability implements ReceiverNetwork {
     } else if (host.status === "unverified") {
       host.isHidden ||= wasConnected && this.#isolatedMs === undefined;
       if (host.isHidden) this.#store(host.origin, false);
-    } else if (host.status === "reachable") {
-      // An overloaded receiver can drop new connections while it serves the others.
-      if (this.#queuesOf(host).some(({ sentMs }) => sentMs > beganWallMs)) return;
-      host.status = "unreachable";
-      host.lostMs = this.#clock.now().ms;
-      this.#impaired.add(host);
-      this.#abort(host);
-      this.#updateReach();
-    }
+    } else this.#markUnreachable(host, beganWallMs);
+  }
+
+  #markUnreachable(host: Host, probeBeganWallMs: number): void {
+    if (host.status !== "reachable" || this.#hosts.get(host.origin) !== host) return;
+    // An overloaded receiver can drop new connections while it serves the others.
+    if (this.#queuesOf(host).some(({ sentMs }) => sentMs > probeBeganWallMs)) return;
+    host.status = "unreachable";
+    host.lostMs = this.#clock.now().ms;
+    this.#impaired.add(host);
+    this.#abort(host);
+    this.#updateReach();
   }
 
   #queuesOf({ origin }: Host): readonly WatchedQueue[] {

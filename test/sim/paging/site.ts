@@ -65,6 +65,8 @@ export class Site {
   readonly overQuota = new Map();
   /** The origins of the receivers that no outage affects. */
   readonly working = new Set();
+  /** If set, the receivers have DNS names. A lookup takes this long, and hangs without a network. */
+  lookupMs: number | undefined;
   readonly #apps = new WeakMap();
   readonly #config;
   #beganMs = 0;
@@ -181,6 +183,10 @@ export class Site {
   /** Like TCP, it repeats its first packet after a second. */
   async #canConnect(member, url, timeoutMs) {
     const { clock } = serverOf(member);
+    if (this.lookupMs !== undefined) {
+      if (!this.#reaches(member, url)) await this.outage.hang(new AbortController().signal);
+      await new Promise((resolve) => clock.after(this.lookupMs, resolve));
+    }
     for (let leftMs = timeoutMs; leftMs > 0; leftMs -= 1000) {
       if (this.#reaches(member, url)) return true;
       await new Promise((resolve) => clock.after(Math.min(1000, leftMs), resolve));
