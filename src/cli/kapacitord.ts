@@ -8,7 +8,7 @@ import { INSTANCES_MAX } from "#config/limits.ts";
 import { type LoadedConfig, type LoadOptions, loadConfig } from "#config/load.ts";
 import { printConfig } from "#config/print.ts";
 import { instanceNumber } from "#config/sections/instance.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorMessage, isDiskFull } from "#lib/errors.ts";
 import type { Parsed } from "./arguments/definitions.ts";
 import { didYouMean, parse } from "./arguments/flags.ts";
 import { HelpRequested, UsageError } from "./errors.ts";
@@ -294,7 +294,9 @@ async function start(
     try {
       removePidFile = writePidFile(pidPath, process.pid);
     } catch (error) {
-      return fail(shell, "run", `write pid file: ${systemErrorText(error, pidPath)}`);
+      const problem = `write pid file: ${systemErrorText(error, pidPath)}`;
+      if (!isDiskFull(error)) return fail(shell, "run", problem);
+      shell.err(`${problem}; the server starts without it\n`);
     }
   }
   const path = findConfigFile(args.config, shell.environment);

@@ -30,8 +30,9 @@ import { OwnAddress } from "./own-address.ts";
 import type { ClusterView, MemberId, Membership, Rpc } from "./ports.ts";
 import type { Action, PathOutcome } from "./swim/io.ts";
 import type { KeyReport } from "./swim/packets/key-ring.ts";
+import { encodeSnapshot } from "./swim/snapshot.ts";
 import type { Swim } from "./swim/swim.ts";
-import { SwimDriver } from "./swim-driver.ts";
+import { MEMBERS_FILE, SwimDriver } from "./swim-driver.ts";
 import type { SharedPort } from "./transport/shared-port.ts";
 
 /** How long to wait for the LEFT messages to be sent. The core needs at most one second. */
@@ -111,6 +112,8 @@ export class Cluster implements Membership {
   #cancelAddressWatch: Cancel = () => {};
   #listening: Promise<void> | undefined;
   #onGone: () => void = () => {};
+  /** False until this start's boot number and incarnation are on disk. */
+  #isStartSaved = false;
   #state: "loaded" | "open" | "closed" = "loaded";
 
   private constructor(setup: ClusterSetup, swim: Swim, keys: KeyStore) {
@@ -138,13 +141,29 @@ export class Cluster implements Membership {
     swim.step({ kind: "keys", keys: encryptionKeys, acceptPlain }, 0);
   }
 
-  /** Throws if the saved state is corrupt or cannot be written. */
+  /**
+   * Throws if the saved state is corrupt or cannot be written. A standalone server needs to write it
+   * only before it joins a cluster, so it also starts with a full disk.
+   */
   static async load(setup: ClusterSetup): Promise<Cluster> {
     const swim = await loadSwim(setup);
     const keys = await KeyStore.load(setup.store, swim.clusterId, setup.options);
     const cluster = new Cluster(setup, swim, keys);
+    await cluster.#saveStart().catch((error: unknown) => {
+      if (!cluster.isAlone || setup.options.autoJoin !== undefined) throw error;
+      setup.log.warn("this server cannot join a cluster until it can write its data directory", {
+        err: errorMessage(error),
+      });
+    });
     await cluster.#clusterIdChanged();
     return cluster;
+  }
+
+  /** Other members must never see numbers that are not on disk. */
+  async #saveStart(): Promise<void> {
+    if (this.#isStartSaved) return;
+    await this.#setup.store.replace(MEMBERS_FILE, encodeSnapshot(this.#swim.snapshot()));
+    this.#isStartSaved = true;
   }
 
   /** The port bound for gossip; 0 before `open`. */
@@ -234,10 +253,11 @@ export class Cluster implements Membership {
 
   /**
    * True if binding can be postponed because no other member knows this one. Port 0 must be bound
-   * right away to learn the actual port.
+   * right away to learn the actual port. After a start with a full disk, it has to be postponed.
    */
   async #canDeferBind(): Promise<boolean> {
     const { options, store } = this.#setup;
+    if (!this.#isStartSaved) return true;
     if (!this.isAlone || options.gossipBind.port === 0) return false;
     return (await store.load(MET_FILE)) === undefined;
   }
@@ -256,6 +276,7 @@ export class Cluster implements Membership {
   }
 
   async #bind(): Promise<void> {
+    await this.#saveStart();
     await this.keys.ensureKeyPair();
     this.#advertiseRoles();
     await this.#address.bind();

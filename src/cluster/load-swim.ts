@@ -9,17 +9,15 @@ import type { Profile } from "./messages/message.ts";
 import type { MemberId } from "./ports.ts";
 import { Core } from "./swim/core.ts";
 import type { Crypto } from "./swim/packets/crypto.ts";
-import {
-  decodeSnapshot,
-  encodeSnapshot,
-  nextStart,
-  type Snapshot,
-  type StartNumbers,
-} from "./swim/snapshot.ts";
+import { decodeSnapshot, nextStart, type Snapshot, type StartNumbers } from "./swim/snapshot.ts";
 import { Swim } from "./swim/swim.ts";
 import { type ClusterStore, MEMBERS_FILE } from "./swim-driver.ts";
 import { systemCrypto } from "./transport/crypto.ts";
 import { PROTOCOL_MAX, PROTOCOL_MIN, parseMemberId } from "./transport/hello.ts";
+
+const HOW_TO_REPLACE =
+  "move the file away and start again. If this server is in a cluster and does not rejoin it, " +
+  "run `kapacitorctl member add` for it on another member";
 
 export interface SwimSetup {
   readonly identity: { readonly clusterId: string; readonly serverId: string };
@@ -32,8 +30,8 @@ export interface SwimSetup {
 }
 
 /**
- * Reads `cluster.members` and persists the new boot number and incarnation. Throws if the file is
- * corrupt or cannot be written, because a member must never use numbers that are not on disk.
+ * Reads `cluster.members`, and chooses a new boot number and incarnation. The caller must store them
+ * before another member can see them. Throws if the file is corrupt.
  */
 export async function loadSwim(setup: SwimSetup): Promise<Swim> {
   const { store, identity, clock, random } = setup;
@@ -41,9 +39,7 @@ export async function loadSwim(setup: SwimSetup): Promise<Swim> {
   if (parseMemberId(identity.serverId) === undefined) {
     throw new Error(`server ID ${identity.serverId} is not a UUID`);
   }
-  const swim = makeSwim(setup, snapshot, nextStart(snapshot, clock.now().ms, random));
-  await store.replace(MEMBERS_FILE, encodeSnapshot(swim.snapshot()));
-  return swim;
+  return makeSwim(setup, snapshot, nextStart(snapshot, clock.now().ms, random));
 }
 
 async function readSnapshot(store: ClusterStore): Promise<Snapshot | undefined> {
@@ -51,7 +47,8 @@ async function readSnapshot(store: ClusterStore): Promise<Snapshot | undefined> 
   try {
     return bytes === undefined ? undefined : decodeSnapshot(bytes);
   } catch (error) {
-    throw new Error(`cannot read ${MEMBERS_FILE}: ${errorMessage(error)}`, { cause: error });
+    const problem = `cannot read ${store.pathOf(MEMBERS_FILE)}: ${errorMessage(error)}`;
+    throw new Error(`${problem}; ${HOW_TO_REPLACE}`, { cause: error });
   }
 }
 

@@ -20,6 +20,8 @@ import { openUdp, type UdpSocket } from "./transport/udp.ts";
 
 /** Durable file storage in the data directory, provided by the daemon. */
 export interface ClusterStore {
+  /** Where the operator finds the file. */
+  pathOf(file: string): string;
   /** `undefined` when there is no such file. */
   load(file: string): Promise<Uint8Array | undefined>;
   /** Replaces the file atomically and resolves when it is on disk. */

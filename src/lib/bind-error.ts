@@ -9,7 +9,9 @@ interface Address {
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: "address already in use; stop what has it or give another bind-address",
-  EADDRNOTAVAIL: "this machine has no such address; give another bind-address",
+  EADDRNOTAVAIL:
+    "this machine has no such address; give another bind-address. " +
+    "For [cluster] and [rpc], also check that hostname is a name of this machine",
   EACCES: "permission denied",
 };
 

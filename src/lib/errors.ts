@@ -11,6 +11,10 @@ export function errorCode(error: unknown): string {
   return String(error.code);
 }
 
+export function isDiskFull(error: unknown): boolean {
+  return ["ENOSPC", "EDQUOT"].includes(errorCode(error));
+}
+
 /**
  * A failed assertion is a bug, never bad input. It fails the affected task, connection or request,
  * but not the daemon.

@@ -7,7 +7,7 @@
  * way and preserved under another name.
  */
 
-import { Database } from "bun:sqlite";
+import { constants, Database } from "bun:sqlite";
 import {
   closeSync,
   existsSync,
@@ -21,7 +21,8 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { errorCode, errorMessage } from "#lib/errors.ts";
+import { pathToFileURL } from "node:url";
+import { errorCode, errorMessage, isDiskFull } from "#lib/errors.ts";
 import { BOLT_MAGIC, BOLT_MAGIC_AT } from "./bolt-file.ts";
 import { linkAs, lockHolder } from "./bolt-lock.ts";
 import { HOW_TO_RESTORE, restoreHintFor } from "./damage.ts";
@@ -108,7 +109,8 @@ function diskProblem(path: string): string {
     }
     return "";
   } catch (cause) {
-    return `: ${DISK_PROBLEMS[errorCode(cause)] ?? errorMessage(cause)} in ${dirname(path)}`;
+    const remedy = isDiskFull(cause) ? "; free some space there" : "";
+    return `: ${DISK_PROBLEMS[errorCode(cause)] ?? errorMessage(cause)} in ${dirname(path)}${remedy}`;
   } finally {
     rmSync(probe, { force: true });
   }
@@ -182,10 +184,27 @@ function hasWal(path: string): boolean {
   return (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0;
 }
 
+/**
+ * A reader keeps its index of the log in the `-shm` file, for which a full disk has no room. SQLite
+ * builds the index in memory instead if it may only read the file that the first attempt has left.
+ */
+function openReadOnly(path: string): Database {
+  const database = new Database(path, { readonly: true });
+  try {
+    readVersion(database);
+    return database;
+  } catch (error) {
+    database.close();
+    if (errorCode(error) !== "SQLITE_IOERR_SHMSIZE") throw error;
+  }
+  const flags = constants.SQLITE_OPEN_READONLY | constants.SQLITE_OPEN_URI;
+  return new Database(`${pathToFileURL(path).href}?readonly_shm=1`, flags);
+}
+
 /** Checks the database together with its log. */
 function isIntact(path: string): boolean {
   try {
-    using database = new Database(path, { readonly: true });
+    using database = openReadOnly(path);
     using check = database.prepare<{ quick_check: string }, []>("PRAGMA quick_check(1)");
     return check.get()?.quick_check === "ok";
   } catch (cause) {
@@ -236,12 +255,8 @@ function rejectNewerWal(path: string): void {
   if (!hasWal(path)) return;
   let version: number;
   try {
-    const database = new Database(path, { readonly: true });
-    try {
-      version = readVersion(database);
-    } finally {
-      database.close(true);
-    }
+    using database = openReadOnly(path);
+    version = readVersion(database);
   } catch (cause) {
     throw new StorageError(explain(path, cause), { cause });
   }

@@ -53,7 +53,7 @@ export class KeyStore {
     const keys = new KeyStore(store, clusterId, configured);
     const bytes = await store.load(KEYS_FILE);
     if (bytes === undefined) return keys;
-    const file = parseFile(bytes);
+    const file = parseFile(bytes, store.pathOf(KEYS_FILE));
     keys.#keyPair = file.keyPair;
     if (file.clusterId === clusterId) keys.#state = file.state;
     else if (file.state.serial > 0) await keys.#write(clusterId, NO_KEY);
@@ -165,13 +165,13 @@ export class KeyStore {
   }
 }
 
-function parseFile(bytes: Uint8Array): ReturnType<typeof decodeFile> {
+function parseFile(bytes: Uint8Array, path: string): ReturnType<typeof decodeFile> {
   try {
     return decodeFile(JSON.parse(Buffer.from(bytes).toString()));
   } catch {
     // The parser's message is omitted, because it may quote a key.
     throw new Error(
-      `cannot read ${KEYS_FILE}: it is damaged or from a later release. ` +
+      `cannot read ${path}: it is damaged or from a later release. ` +
         "Replace this member: empty its data directory, and run member remove and member add",
     );
   }

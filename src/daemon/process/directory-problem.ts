@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname } from "node:path";
-import { errorMessage } from "#lib/errors.ts";
+import { errorMessage, isDiskFull } from "#lib/errors.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 
 export function directoryProblem(directory: string, error: unknown, user = userName()): string {
@@ -15,6 +15,8 @@ export function directoryProblem(directory: string, error: unknown, user = userN
       : `install -d -o ${user} ${path}`;
     return `the user ${user} has no write permission there; run as root: ${command}`;
   }
+  if (isDiskFull(error)) return `the disk or its quota is full; free some space in ${directory}`;
+  if (code === "EROFS") return `the file system is read-only; mount ${directory} for writing`;
   if (code === "ENOTDIR") return `${directory} is a file; data_dir must be a folder`;
   if (code === "ENOENT") return `there is no folder ${dirname(directory)}; make it first`;
   return errorMessage(error);

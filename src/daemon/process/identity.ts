@@ -17,6 +17,9 @@ const NIL = "00000000-0000-0000-0000-000000000000";
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const FILE_MODE = 0o644;
 const DIRECTORY_MODE = 0o755;
+const HOW_TO_REPAIR =
+  "restore the file, or move it away to get a new ID. A cluster member with a new server ID " +
+  "must be replaced: empty its data directory, and run member remove and member add";
 
 /** Identity of a data directory. One per daemon. */
 export class Identity {
@@ -87,7 +90,7 @@ export function createDirectory(directory: string): void {
 function readOrMake(path: string, random: Random): string {
   const text = read(path).trim().toLowerCase();
   if (text !== "" && text !== NIL) {
-    if (!UUID.test(text)) throw new Error(`${path} does not contain a UUID`);
+    if (!UUID.test(text)) throw new Error(`${path} does not contain a UUID; ${HOW_TO_REPAIR}`);
     return text;
   }
   const made = uuid4(random);

@@ -254,7 +254,7 @@ describe("an encrypted cluster", () => {
     await a.kill();
     a.store.files.set(KEYS_FILE, Buffer.from(key));
     const error = await a.start().then(String, String);
-    expect(error).toContain("cannot read cluster.keys");
+    expect(error).toMatch(/cannot read \/\S+\/cluster\.keys/);
     expect(error).not.toContain(key.slice(0, 8));
   });
 });

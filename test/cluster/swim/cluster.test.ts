@@ -285,8 +285,30 @@ describe("disk", () => {
     await a?.kill();
     const damaged = new TextEncoder().encode('{"format":7}');
     a?.store.files.set("cluster.members", damaged);
-    await expect(a?.start()).rejects.toThrow("cannot read cluster.members");
+    await expect(a?.start()).rejects.toThrow(
+      /cannot read \/data\/cluster.members: .*; move the file away/,
+    );
     expect(a?.store.files.get("cluster.members")).toBe(damaged);
+  });
+
+  test("a standalone server starts with a full disk, and joins only once it can store its members", async () => {
+    const [a, b] = two(await startMembers(2));
+    await b.kill();
+    b.store.isFull = true;
+    await b.start();
+    await expect(a.cluster.add(b.rpcAddress)).rejects.toThrow("no space for cluster.members");
+    await expect(b.cluster.add(a.rpcAddress)).rejects.toThrow("no space for cluster.members");
+    expect([a.cluster.isAlone, b.cluster.isAlone, b.cluster.port]).toEqual([true, true, 0]);
+    b.store.isFull = false;
+    await a.cluster.add(b.rpcAddress);
+    expect([a.sees(b), b.sees(a)]).toEqual(["alive", "alive"]);
+  });
+
+  test("a cluster member that cannot store its members fails to start", async () => {
+    const [, b] = two(await startCluster(2));
+    await b.kill();
+    b.store.isFull = true;
+    await expect(b.start()).rejects.toThrow("no space for cluster.members");
   });
 
   test("a cluster.id file that disagrees with the membership file is repaired at startup", async () => {

@@ -73,12 +73,18 @@ export class FakeRpc implements Rpc {
 
 export class MemoryStore implements ClusterStore {
   readonly files = new Map<string, Uint8Array>();
+  isFull = false;
+
+  pathOf(file: string): string {
+    return `/data/${file}`;
+  }
 
   async load(file: string): Promise<Uint8Array | undefined> {
     return this.files.get(file);
   }
 
   async replace(file: string, bytes: Uint8Array): Promise<void> {
+    if (this.isFull && bytes.length > 0) throw new Error(`no space for ${file}`);
     this.files.set(file, bytes);
   }
 }

@@ -1,7 +1,7 @@
 /** The compiled program on a small disk of its own that becomes full, or cannot be written to. */
 
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
@@ -112,6 +112,34 @@ describe.skipIf(!canMount)("a disk", () => {
       await start();
       const left = await known();
       expect([...ids("a"), ...taken].filter((id) => !left.has(id))).toEqual([]);
+    } finally {
+      await lone.close();
+    }
+  });
+
+  test("that is full at a restart lets a standalone server start and alert, without its PID file", async () => {
+    const { path: disk, inside, file } = await smallDisk("full-at-start", "size=24m");
+    const directory = join(scratch, "on-full-at-start");
+    mkdirSync(directory);
+    symlinkSync(disk, join(directory, "data"));
+    const withPidFile = [...inside, "sh", "-c", 'exec "$@" -pidfile "$0"', join(disk, "pid")];
+    const lone = await startLone({ directory, disk, inside: withPidFile });
+    try {
+      const [script, told] = [join(directory, "cpu.tick"), join(directory, "told")];
+      writeFileSync(told, "");
+      writeFileSync(script, `stream|from()|alert().crit(lambda: "v" > 90).log('${told}')`);
+      mustRun("kapacitor", "-url", lone.url, "define", "cpu", "-tick", script, "-dbrp", "d.r");
+      mustRun("kapacitor", "-url", lone.url, "enable", "cpu");
+      const start = await lone.stop();
+      rmSync(file("pid"));
+      expect(() => {
+        for (;;) writeFileSync(file("fill"), Buffer.alloc(4_096), { flag: "a" });
+      }).toThrow("ENOSPC");
+      await start();
+      await fetch(`${lone.url}/kapacitor/v1/write?db=d&rp=r`, { method: "POST", body: "cpu v=95" });
+      await until("the alert", () => readFileSync(told, "utf8").includes("CRITICAL"));
+      expect(lone.log()).toContain("the server starts without it");
+      expect(lone.log()).toContain(`free some space in ${join(directory, "data")}`);
     } finally {
       await lone.close();
     }
