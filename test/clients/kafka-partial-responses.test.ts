@@ -40,7 +40,9 @@ function guarded(decode = async (answer: unknown) => answer) {
     onUnreadable: ({ topic, partition }) => told.push(`${topic} ${partition} is left alone`),
     onOutOfRange: ({ topic, partition }) => told.push(`${topic} ${partition} is out of range`),
   });
-  const lookup = () => (asked: unknown) => ({ asked, response: { decode, parse } });
+  // The responses of this version have no record batches to inspect.
+  const request = { apiVersion: 3 };
+  const lookup = () => (asked: unknown) => ({ asked, request, response: { decode, parse } });
   const brokerPool = { createBroker: (_: object) => ({ lookupRequest: lookup }) };
   answers.guard({ brokerPool } as unknown as Cluster);
   const broker = brokerPool.createBroker({});

@@ -9,6 +9,7 @@
 import type { Cluster } from "kafkajs";
 import type { Clock } from "#lib/clock.ts";
 import { kafkaErrorText } from "./error-hints.ts";
+import { markSkippedOffsets } from "./fetched-offsets.ts";
 import { interceptRequests } from "./kafkajs-patches.ts";
 import type { TopicPartition } from "./sticky-assigner.ts";
 
@@ -43,6 +44,7 @@ const HANDLED = new Set([
 ]);
 
 interface Exchange {
+  readonly request: { readonly apiVersion: number };
   readonly response: ResponseCodec;
 }
 interface ResponseCodec {
@@ -189,6 +191,7 @@ export class PartialResponses {
     const decode = async (body: Buffer): Promise<Decoded> => {
       try {
         const decoded = await codec.decode(body);
+        markSkippedOffsets(decoded, body, others.request.apiVersion);
         const read = new Set(partitions.map(keyOf));
         this.#suspects = this.#suspects.filter((key) => !read.has(key));
         return decoded;
