@@ -29,6 +29,13 @@ const LIFETIME_DEFAULT_S = 60;
 /** Maximum length of a token response, in characters. */
 const RESPONSE_LENGTH_MAX = 65_536;
 
+/** The share of a token's lifetime after which it starts no new session, if a newer one can be had. */
+const SESSION_RENEWAL_SHARE = 0.7;
+/** How long a session waits for a newer token while the old one is still valid. */
+const SESSION_WAIT_MS = 1_000;
+/** A token can expire this much earlier than `expires_in` says, because times are rounded. */
+const EXPIRY_ERROR_MS = 2_000;
+
 const REASON_LENGTH_MAX = 300;
 
 /** Sends the form of a token request. */
@@ -54,12 +61,21 @@ interface Grant {
   readonly refreshToken: string;
 }
 
+interface CachedToken {
+  readonly token: string;
+  /** The monotonic time of its request. */
+  readonly askedMs: number;
+  readonly lifetimeMs: number;
+}
+
 export class OauthToken {
   readonly #store: RefreshTokenStore | undefined;
   readonly #post: PostForm;
   readonly #settings: OauthSettings;
   readonly #clock: Clock;
-  #cached: { readonly token: string; readonly until: number } | undefined;
+  #cached: CachedToken | undefined;
+  /** The renewal that all sessions share. */
+  #renewal: Promise<string> | undefined;
 
   constructor(
     settings: OauthSettings,
@@ -75,16 +91,45 @@ export class OauthToken {
 
   /** Returns a valid token. Throws `SendError`, whose message never contains secrets. */
   async get(): Promise<string> {
-    const now = this.#clock.monoMs();
-    if (this.#cached !== undefined && now < this.#cached.until) return this.#cached.token;
-    const { token, lifetimeMs } = await this.#renew();
-    this.#cached = { token, until: now + lifetimeMs - this.#settings.expiryMarginMs };
-    return token;
+    return this.#cachedWithin(1, this.#settings.expiryMarginMs) ?? this.#replace();
+  }
+
+  /**
+   * Returns a token for a session that ends with it, as Kafka's do. The token is renewed early, so
+   * that the old one can bridge a slow or failing token server.
+   */
+  async getForSession(): Promise<string> {
+    const fresh = this.#cachedWithin(SESSION_RENEWAL_SHARE, this.#settings.expiryMarginMs);
+    if (fresh !== undefined) return fresh;
+    this.#renewal ??= this.#replace().finally(() => {
+      this.#renewal = undefined;
+    });
+    const renewal = this.#renewal;
+    const { promise: late, resolve } = Promise.withResolvers<undefined>();
+    const cancel = this.#clock.after(SESSION_WAIT_MS, () => resolve(undefined));
+    const renewed = await Promise.race([renewal.catch(() => undefined), late]);
+    cancel();
+    return renewed ?? this.#cachedWithin(1, EXPIRY_ERROR_MS) ?? renewal;
   }
 
   /** Discards the cached token after a server has rejected it. */
   invalidate(): void {
     this.#cached = undefined;
+  }
+
+  /** Returns the cached token unless it is past this share of its lifetime, or within the margin. */
+  #cachedWithin(share: number, marginMs: number): string | undefined {
+    if (this.#cached === undefined) return undefined;
+    const { token, askedMs, lifetimeMs } = this.#cached;
+    const ageMs = this.#clock.monoMs() - askedMs;
+    return ageMs < Math.min(lifetimeMs * share, lifetimeMs - marginMs) ? token : undefined;
+  }
+
+  async #replace(): Promise<string> {
+    const askedMs = this.#clock.monoMs();
+    const { token, lifetimeMs } = await this.#renew();
+    this.#cached = { token, askedMs, lifetimeMs };
+    return token;
   }
 
   async #renew(): Promise<Grant> {

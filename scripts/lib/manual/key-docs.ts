@@ -97,7 +97,7 @@ const DOCS: Readonly<Record<string, string>> = {
   "sasl-oauth-client-secret": "OAuth client secret.",
   "sasl-oauth-token-url": "URL of the OAuth token endpoint.",
   "sasl-oauth-scopes": "OAuth scopes to request.",
-  "sasl-oauth-token-expiry-margin": "How long before its expiry a token is renewed.",
+  "sasl-oauth-token-expiry-margin": "How long before its expiry a token is renewed at the latest.",
   "sasl-oauth-tenant-id": "Azure AD tenant ID.",
   "sasl-oauth-parameters": "Additional parameters for the token request.",
   sasl_extensions: "SASL extensions for OAUTHBEARER.",

@@ -69,7 +69,7 @@ function saslOptions(sasl: KafkaSasl, clock: Clock): SASLOptions {
   return {
     mechanism: "oauthbearer",
     oauthBearerProvider: async () => {
-      const value = source === undefined ? String(token) : await source.get();
+      const value = source === undefined ? String(token) : await source.getForSession();
       const result = { value, extensions };
       return result;
     },
