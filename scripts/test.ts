@@ -26,6 +26,7 @@ import {
   isSlow,
   needsBinary,
   needsMorePrograms,
+  needsOnlyKafka,
   testFiles,
 } from "./testing/tiers.ts";
 
@@ -35,6 +36,7 @@ const { flags, values, rest } = scriptArguments({
   arguments: {
     "--slow": "runs all other tests instead",
     "--slow-units": "runs the slow tier's unit tests and simulators that need no further program",
+    "--kafka": "runs the slow tier's tests that need only a real Kafka broker",
     "--full": "runs the default tier and the slow tier",
     "--soak MINUTES": "runs fuzzers and simulators with new seeds for this long",
     "--shard I/N": "runs one of N parts of the selected tests",
@@ -50,7 +52,7 @@ const PROGRESS_MS = 15_000;
 
 const soakMinutes = positiveNumber("--soak");
 const isFullSize = FULL || flags.has("--full-size");
-const isOnlySlow = flags.has("--slow") || flags.has("--slow-units");
+const isOnlySlow = flags.has("--slow") || flags.has("--slow-units") || flags.has("--kafka");
 const isDefaultTier = rest.length === 0 && !isFullSize && !isOnlySlow && !flags.has("--full");
 const shard =
   shardOf(
@@ -70,7 +72,7 @@ let passed = 0;
 stopDescendantsOnSignal();
 const checks = rest.length > 0 || isOnlySlow || soakMinutes !== undefined ? [] : check();
 const advice = installServers({
-  tier: soakMinutes === undefined && files.some(needsMorePrograms) ? "slow" : "default",
+  tier: programTier(),
   mayInstall: !flags.has("--no-install") && files.some((file) => needsBinary(file) || isSlow(file)),
 });
 const built = files.some(needsBinary)
@@ -104,7 +106,13 @@ function selectedFiles(): readonly string[] {
   if (flags.has("--slow")) return named.filter((file) => isSlow(file) || hasRepeats(file));
   if (flags.has("--slow-units"))
     return named.filter((file) => isSlow(file) && !needsMorePrograms(file));
+  if (flags.has("--kafka")) return named.filter(needsOnlyKafka);
   return rest.length > 0 ? named : named.filter((file) => !isSlow(file));
+}
+
+function programTier(): "default" | "kafka" | "slow" {
+  if (soakMinutes !== undefined || !files.some(needsMorePrograms)) return "default";
+  return files.every(needsOnlyKafka) ? "kafka" : "slow";
 }
 
 /** Tests of daemons mostly wait, so it takes more workers than cores to keep the cores busy. */

@@ -10,6 +10,14 @@ export const UNPACKED = join(import.meta.dir, "../../.cache/programs");
 /** Holds MySQL's own programs. On the PATH, their names belong to MariaDB. */
 export const MYSQL_BIN = join(UNPACKED, "mysql/bin");
 
+/** Kafka's jars from Maven Central. `slf4j-simple` makes the broker log to stderr. */
+const KAFKA_VERSION = "4.3.2";
+export const KAFKA_ARTIFACTS: readonly string[] = [
+  `org.apache.kafka:kafka_2.13:${KAFKA_VERSION}`,
+  "org.slf4j:slf4j-simple:1.7.36",
+];
+export const KAFKA_JARS = join(UNPACKED, `kafka-${KAFKA_VERSION}`);
+
 /** Node.js, and the utilities that even a minimal Debian has. */
 const BASE =
   `awk base64 basename bash cat chmod cmp cp cut date dd diff dirname echo env false find flock
@@ -40,8 +48,11 @@ const BENCH: Packages = {
   strace: "strace",
 };
 
+const KAFKA: Packages = { java: "openjdk-17-jre-headless", mvn: "maven" };
+
 const SLOW: Packages = {
   ...BENCH,
+  ...KAFKA,
   amtool: "prometheus-alertmanager",
   collectd: "collectd-core",
   debootstrap: "debootstrap",
@@ -75,11 +86,10 @@ export const CONDA: Readonly<Record<string, Packages>> = {
   mysql: { [`${MYSQL_BIN}/mysqld`]: "mysql-server", [`${MYSQL_BIN}/mysql`]: "mysql-client" },
 };
 
-export const TIERS = { default: DEFAULT, bench: BENCH, slow: SLOW };
+export const TIERS = { default: DEFAULT, bench: BENCH, kafka: KAFKA, slow: SLOW };
 
 /** The slow tier's programs that no script installs. `test/README.md` lists their versions. */
-const UNPACKAGED =
-  `alertmanager chronograf influxd2 influxdb3 kafka-server-start.sh karma kc.sh loki
+const UNPACKAGED = `alertmanager chronograf influxd2 influxdb3 karma kc.sh loki
   mirror moving_avg moving_avg.py outliers outliers.py telegraf victoria-logs vmagent`.split(/\s+/);
 
 /** Tests use these where they are installed, and pass without them. */

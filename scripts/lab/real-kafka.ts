@@ -1,25 +1,28 @@
-/** Starts real Kafka brokers in KRaft mode, with the scripts of Apache's distribution. */
+/** Starts real Kafka brokers in KRaft mode, from the jars that the test script installs. */
 
+import { existsSync } from "node:fs";
 import type { Admin } from "kafkajs";
 import { Kafka, logLevel } from "#clients/kafka/kafkajs-patches.ts";
 import { freePort } from "./lab.ts";
+import { KAFKA_JARS } from "./programs.ts";
 import { RealProcess } from "./real-process.ts";
-import { missingProgram, programPath } from "./real-server.ts";
+import { missingProgram, programPath, skipReason } from "./real-server.ts";
 import { until } from "./until.ts";
 
 const HOST = "127.0.0.1";
-const SERVER = "kafka-server-start.sh";
 const CLUSTER_ID = "a2FwYWNpdG9yLXRlc3RzMQ";
+/** Java starts slowly on a busy machine. */
+const START_MS = 100_000;
 
 /** A small heap and no optimizing compiler, because three brokers share the machine. */
-const JVM = {
-  KAFKA_HEAP_OPTS: "-Xmx384m",
-  KAFKA_JVM_PERFORMANCE_OPTS: "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
-  // The scripts open a JMX port on all interfaces if this variable is empty.
-  KAFKA_JMX_OPTS: " ",
-};
+const JVM = ["-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", `${KAFKA_JARS}/*`];
 
-export const realKafkaMissing = (): string | undefined => missingProgram(SERVER);
+const java = (): string => programPath("java") ?? "java";
+
+export function realKafkaMissing(): string | undefined {
+  if (existsSync(KAFKA_JARS)) return missingProgram("java");
+  return skipReason("Kafka is not installed; ./scripts/test --kafka installs it");
+}
 
 export interface RealKafkaOptions {
   readonly brokers: number;
@@ -27,7 +30,7 @@ export interface RealKafkaOptions {
   readonly listeners?: Readonly<Record<string, string>>;
   /** More lines of `server.properties`. */
   readonly properties?: string;
-  /** More arguments of `kafka-storage.sh format`, such as `--add-scram`. */
+  /** More arguments of the storage tool's `format`, such as `--add-scram`. */
   readonly format?: readonly string[];
 }
 
@@ -51,7 +54,7 @@ export class RealKafka {
       const addresses: Record<string, string> = {};
       for (const name of Object.keys(protocols))
         addresses[name] = `${HOST}:${await freePort(HOST)}`;
-      brokers.push({ process: new RealProcess(SERVER), addresses });
+      brokers.push({ process: new RealProcess("kafka", java()), addresses });
     }
     const kafka = new RealKafka(brokers);
     try {
@@ -134,10 +137,8 @@ async function startBroker(
   more: readonly string[],
 ): Promise<void> {
   const file = broker.write("server.properties", properties);
-  const env = { ...JVM, LOG_DIR: broker.path("logs") };
-  const storage = programPath("kafka-storage.sh") ?? "kafka-storage.sh";
-  const format = Bun.spawn([storage, "format", "-t", CLUSTER_ID, "-c", file, ...more], {
-    env: { ...process.env, ...env },
+  const storage = [java(), ...JVM, "kafka.tools.StorageTool"];
+  const format = Bun.spawn([...storage, "format", "-t", CLUSTER_ID, "-c", file, ...more], {
     stdout: "ignore",
     stderr: "pipe",
   });
@@ -149,7 +150,7 @@ async function startBroker(
     started.add(broker.pid);
     return broker.log().split("Kafka Server started").length > started.size;
   };
-  await broker.start({ args: [file], env, isUp });
+  await broker.start({ args: [...JVM, "kafka.Kafka", file], isUp, boundMs: START_MS });
 }
 
 function propertiesOf(

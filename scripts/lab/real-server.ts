@@ -14,7 +14,11 @@ export function missingProgram(program: string, needsRoot = false): string | und
   checkDeclared(program);
   const isThere = programPath(program) !== null;
   if (isThere && (!needsRoot || process.getuid?.() === 0)) return undefined;
-  const reason = isThere ? `only root may start ${program}` : `no ${program} on the PATH`;
+  return skipReason(isThere ? `only root may start ${program}` : `no ${program} on the PATH`);
+}
+
+/** Returns the reason, or throws it under KAPACITOR_TEST_REQUIRE=1. */
+export function skipReason(reason: string): string {
   if (process.env["KAPACITOR_TEST_REQUIRE"] === "1") throw new Error(reason);
   return reason;
 }

@@ -1,10 +1,17 @@
 /**
- * Installs the programs that tests use from Debian packages, when running as root. Tests start their
- * own servers on free ports.
+ * Installs the programs that tests use from Debian packages, when running as root, and from
+ * conda-forge and Maven Central. Tests start their own servers on free ports.
  */
 
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { CONDA, type Packages, TIERS, UNPACKED } from "../lab/programs.ts";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  CONDA,
+  KAFKA_ARTIFACTS,
+  KAFKA_JARS,
+  type Packages,
+  TIERS,
+  UNPACKED,
+} from "../lab/programs.ts";
 import { programPath } from "../lab/real-server.ts";
 
 type Entry = readonly [program: string, name: string];
@@ -31,7 +38,37 @@ export function installServers({
     ...(tier === "slow" ? Object.entries(CONDA) : []).flatMap(([environment, packages]) =>
       installFromConda(environment, packages, mayInstall),
     ),
+    ...("mvn" in TIERS[tier] ? installKafka(mayInstall) : []),
   ];
+}
+
+/** Returns advice if Kafka is still missing. */
+function installKafka(mayInstall: boolean): readonly string[] {
+  const maven = programPath("mvn");
+  if (mayInstall && maven !== null && !existsSync(KAFKA_JARS)) downloadKafka(maven);
+  return existsSync(KAFKA_JARS) ? [] : ["To install Kafka: ./scripts/test --kafka"];
+}
+
+/** The jars get their final path last, so that an interrupted download does not count. */
+function downloadKafka(maven: string): void {
+  console.log(`getting Kafka with Maven: ${KAFKA_ARTIFACTS.join(" ")}`);
+  mkdirSync(UNPACKED, { recursive: true });
+  const project = mkdtempSync(`${KAFKA_JARS}-download-`);
+  const coordinates = (artifact: string): string => {
+    const [group, name, version] = artifact.split(":");
+    return `<groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version>`;
+  };
+  const dependencies = KAFKA_ARTIFACTS.map((one) => `<dependency>${coordinates(one)}</dependency>`);
+  writeFileSync(
+    `${project}/pom.xml`,
+    `<project><modelVersion>4.0.0</modelVersion>${coordinates("kapacitor:tests:1")}
+<dependencies>${dependencies.join("")}</dependencies></project>`,
+  );
+  const command = [maven, "-B", "-q", "dependency:copy-dependencies", "-DoutputDirectory=jars"];
+  const { success, stdout, stderr } = Bun.spawnSync(command, { cwd: project });
+  if (!success) console.log(`${stdout}${stderr}`.trim());
+  else if (!existsSync(KAFKA_JARS)) renameSync(`${project}/jars`, KAFKA_JARS);
+  rmSync(project, { recursive: true });
 }
 
 /** Returns advice if programs are still missing. */

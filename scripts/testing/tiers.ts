@@ -21,8 +21,15 @@ const MAIN_JOBS: readonly string[] = [
   "test/released/released.test.ts",
 ];
 
-/** Unit tests that need a server that the default tier does not install. */
+/** The slow tier's tests that need a real Kafka broker, and no other program. */
+const REAL_KAFKA: readonly string[] = [
+  "test/clients/kafka-offsets.test.ts",
+  "test/clients/kafka-reauthentication.test.ts",
+];
+
+/** Tests that need a server that the default tier does not install. */
 const MORE_PROGRAMS: readonly string[] = [
+  ...REAL_KAFKA,
   "test/conformance/other-protocols.test.ts",
   "test/conformance/sources/real-sql.test.ts",
   "test/handlers/mqtt.test.ts",
@@ -155,6 +162,10 @@ export function needsBinary(file: string): boolean {
 
 export function isSlow(file: string): boolean {
   return needsBinary(file) ? !MAIN_JOBS.includes(file) : SLOW.includes(file);
+}
+
+export function needsOnlyKafka(file: string): boolean {
+  return REAL_KAFKA.includes(file);
 }
 
 /** Every other file sees only the default tier's programs, however it was selected. */
