@@ -25,6 +25,13 @@ export class WakeUps {
   readonly #timers = new TimerHeap();
   readonly #watches: Readonly<Record<Input, Watch>>;
   readonly #all: readonly Watch[];
+  /**
+   * The records that wait for `acknowledgements`, by alert ID. The topic is not part of the key,
+   * because an alert of an inline topic is acknowledged in another topic.
+   */
+  readonly #acknowledged = new Map<string, Set<LogRecord>>();
+  /** The keys of `#acknowledged` whose acknowledgement has changed. */
+  readonly #changedAlerts = new Set<string>();
   #ticks = 0;
 
   constructor(context: DeliveryContext, wake: (record: LogRecord) => void) {
@@ -34,12 +41,15 @@ export class WakeUps {
     this.#watches = {
       silences: watch(() => context.silences.changesUntil(context.clock.now())),
       inhibition: watch(() => context.inhibition.version + context.routing.inhibitionVersion),
-      acknowledgements: watch(() => context.acks.version),
+      acknowledgements: watch(() => context.acks.availabilityVersion),
       confirmation: watch(() => context.confirmation.version()),
       owners: watch(() => context.ownership.epoch),
       tick: watch(() => this.#ticks),
     };
     this.#all = Object.values(this.#watches);
+    context.acks.onChange((_, id) => {
+      if (this.#acknowledged.has(id)) this.#changedAlerts.add(id);
+    });
   }
 
   get isEmpty(): boolean {
@@ -59,6 +69,8 @@ export class WakeUps {
     const watch = this.#watches[input];
     if (watch.records.size === 0) watch.seen = watch.version();
     watch.records.add(record);
+    if (input === "acknowledgements")
+      this.#acknowledged.getOrInsertComputed(record.id, () => new Set()).add(record);
   }
 
   waitsFor(record: LogRecord, input: Input): boolean {
@@ -67,6 +79,8 @@ export class WakeUps {
 
   forget(record: LogRecord): void {
     for (const { records } of this.#all) records.delete(record);
+    const others = this.#acknowledged.get(record.id);
+    if (others?.delete(record) && others.size === 0) this.#acknowledged.delete(record.id);
   }
 
   tick(): void {
@@ -77,6 +91,12 @@ export class WakeUps {
   /** Wakes everything that is due. */
   collect(): void {
     this.#timers.runDue(this.#context.clock.now().ms);
+    for (const id of this.#changedAlerts) {
+      for (const record of this.#acknowledged.get(id) ?? [])
+        if (this.#watches.acknowledgements.records.delete(record)) this.#wake(record);
+      this.#acknowledged.delete(id);
+    }
+    this.#changedAlerts.clear();
     for (const watch of this.#all) {
       if (watch.records.size === 0 || watch.seen === watch.version()) continue;
       const { records } = watch;
