@@ -19,6 +19,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   "1.6.0": "cc973e3",
   "1.7.0": "37a87e1",
   "1.8.0": "3be574f",
+  "1.9.0": "cd666da",
 };
 
 export const RELEASED = Object.keys(COMMITS);

@@ -141,6 +141,7 @@ export const CAPABILITY_COUNT_WITH_ZONES = 23;
 
 /** The number of entries of each release that runs `alertmanager.yml`, newest first. */
 export const RELEASE_CAPABILITY_COUNTS = {
+  "1.9.0": CAPABILITIES.indexOf("button scopes") + 1,
   "1.8.0": CAPABILITIES.indexOf("alert sources") + 2,
   "1.7.0": CAPABILITIES.indexOf("declared check-ins") + 2,
   "1.6.0": CAPABILITIES.indexOf("declared check-ins") + 2,

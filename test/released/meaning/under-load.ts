@@ -67,7 +67,8 @@ function write(url: string, lines: string, options = {}): Promise<number> {
 }
 
 async function mixedSenders(s: Session): Promise<void> {
-  const member = await install(s);
+  // How long the overload lasts depends on the machine, so it must not raise a health alert.
+  const member = await install(s, '[alert]\ntrouble-after = "1h"');
   const scripts = {
     agent: `|alert().crit(lambda: "v" > 90)`,
     cron: `|alert().crit(lambda: "v" > 90)`,
