@@ -38,7 +38,7 @@ const { flags, values, rest } = scriptArguments({
     "--slow-units": "runs the slow tier's unit tests and simulators that need no further program",
     "--kafka": "runs the slow tier's tests that need only a real Kafka broker",
     "--full": "runs the default tier and the slow tier",
-    "--soak MINUTES": "runs fuzzers and simulators with new seeds for this long",
+    "--soak MINUTES": "runs the fuzzers and a hunt of ./scripts/sim with new seeds for this long",
     "--shard I/N": "runs one of N parts of the selected tests",
     "--workers N": "runs this many test processes at a time",
     "--full-size": "uses the largest loads and the default delays, which can take hours",
@@ -172,7 +172,7 @@ function* readyFirst(waiting: (readonly string[])[]): Generator<readonly string[
 }
 
 /** Each file gets a new process for each seed, so that memory does not grow with the duration. */
-function soak(minutes: number): Promise<void> {
+async function soak(minutes: number): Promise<void> {
   const signal = AbortSignal.timeout(Math.ceil(minutes * 60_000));
   function* runs(): Generator<{ file: string; seed: number }> {
     for (;;) {
@@ -184,9 +184,18 @@ function soak(minutes: number): Promise<void> {
       }
     }
   }
-  return inParallel(runs(), workers, async ({ file, seed }) => {
+  const hunting = rest.length === 0 ? step("hunt", () => hunt(minutes, signal)) : undefined;
+  await inParallel(runs(), Math.max(1, workers - (hunting ? 1 : 0)), async ({ file, seed }) => {
     record(await runBatch([file], { isFullSize, seed, signal }));
   });
+  await hunting;
+}
+
+/** Plays all plans of the simulators. The hunt prints a command for each failure. */
+async function hunt(minutes: number, signal: AbortSignal): Promise<void> {
+  const args = [process.execPath, "test/sim/main.ts", "--hunt", `${minutes}`];
+  const child = Bun.spawn(args, { stdio: ["ignore", "inherit", "inherit"], signal });
+  if ((await child.exited) !== 0) throw new Error("see the output of the hunt above");
 }
 
 function record(result: BatchResult): void {

@@ -1,7 +1,6 @@
 /** A process that runs ranges of seeds: a range per line in, a result per line out. Started by `batch.ts`. */
 
 import type { SeedRange, WorkerResult } from "./batch.ts";
-import { playScenario, SCENARIOS } from "./scenarios.ts";
 import { run } from "./simulation.ts";
 
 function runRange({ theme, first, last }: SeedRange): WorkerResult {
@@ -9,15 +8,6 @@ function runRange({ theme, first, last }: SeedRange): WorkerResult {
   const failed: { readonly seed: string; readonly failure: string }[] = [];
   let [runs, healthPeak] = [0, 0];
   for (let seed = first; seed <= last; seed++) {
-    if (theme === "scenarios") {
-      for (const scenario of SCENARIOS) {
-        runs++;
-        const [wrong] = playScenario(scenario, seed);
-        if (wrong === undefined) continue;
-        failed.push({ seed: `${scenario.number} (${scenario.name}) ${seed}`, failure: wrong });
-      }
-      continue;
-    }
     runs++;
     const result = run(seed, { theme });
     healthPeak = Math.max(healthPeak, result.healthPeak);

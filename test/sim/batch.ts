@@ -9,7 +9,7 @@ import { join } from "node:path";
 import type { Theme } from "./faults/plan.ts";
 
 export interface SeedRange {
-  readonly theme: Theme | "scenarios";
+  readonly theme: Theme;
   readonly first: number;
   readonly last: number;
 }
@@ -27,13 +27,9 @@ export type WorkerResult = BatchResult;
 
 const RANGE = 25;
 
-/** Runs all ranges; `report` sees each range's failures as they come. */
-export async function runBatch(
-  ranges: readonly SeedRange[],
-  options: { readonly jobs?: number; readonly report?: (result: WorkerResult) => void } = {},
-): Promise<BatchResult> {
+export async function runBatch(ranges: readonly SeedRange[]): Promise<BatchResult> {
   const queue = ranges.flatMap(split);
-  const jobs = Math.min(options.jobs ?? Math.min(2, availableParallelism()), queue.length);
+  const jobs = Math.min(2, availableParallelism(), queue.length);
   const counters: Record<string, number> = {};
   const failed: { readonly seed: string; readonly failure: string }[] = [];
   let [runs, healthPeak] = [0, 0];
@@ -44,17 +40,15 @@ export async function runBatch(
     for (const [name, value] of Object.entries(result.counters)) {
       counters[name] = (counters[name] ?? 0) + value;
     }
-    options.report?.(result);
   };
   await Promise.all(Array.from({ length: jobs }, () => work(queue, take)));
   return { runs, failed, counters, healthPeak };
 }
 
 function split({ theme, first, last }: SeedRange): SeedRange[] {
-  const size = theme === "scenarios" ? 1 : RANGE;
   const parts: SeedRange[] = [];
-  for (let from = first; from <= last; from += size) {
-    parts.push({ theme, first: from, last: Math.min(last, from + size - 1) });
+  for (let from = first; from <= last; from += RANGE) {
+    parts.push({ theme, first: from, last: Math.min(last, from + RANGE - 1) });
   }
   return parts;
 }

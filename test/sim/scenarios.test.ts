@@ -1,4 +1,4 @@
-/** The acceptance scenarios. `bun test/sim/run.ts scenarios` runs them with many seeds. */
+/** The acceptance scenarios. `./scripts/sim cluster/scenarios 1-200` runs them with many seeds. */
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";

@@ -1,4 +1,4 @@
-/** Random runs of the cluster simulator. `bun test/sim/run.ts SEED --shrink` minimizes a failure. */
+/** Random runs of the cluster simulator. `./scripts/sim PLAN SEED --shrink` minimizes a failure. */
 
 import { expect, test } from "bun:test";
 import { FIRST_SEED, seeds } from "#test/support/seeds.ts";

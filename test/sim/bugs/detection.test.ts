@@ -6,7 +6,7 @@ import { BUGS } from "./bugs.ts";
 import { runWithBug } from "./replacements.ts";
 
 const SEARCH = `${import.meta.dir}/search.ts`;
-const PAGING = `${import.meta.dir}/../paging/run.ts`;
+const PAGING = [`${import.meta.dir}/../main.ts`, "paging/stories"];
 
 for (const [bug, { seed, story, failingTest }] of Object.entries(BUGS)) {
   test(`the deliberate bug "${bug}" is detected`, () => {
@@ -17,7 +17,7 @@ for (const [bug, { seed, story, failingTest }] of Object.entries(BUGS)) {
       expect(output).toStartWith("detected by seed");
     }
     if (story !== undefined)
-      expect(runWithBug(bug, "run", [PAGING, story]).output).toContain("\nViolates ");
+      expect(runWithBug(bug, "run", [...PAGING, story]).output).toContain("\nViolates ");
     if (failingTest !== undefined) {
       const [file, title] = failingTest;
       const { output } = runWithBug(bug, "test", [`./${file}`, "-t", title]);

@@ -1,4 +1,4 @@
-/** Random plans. `run.ts` replays a seed, and prints the story of each wrong history. */
+/** Random plans. `./scripts/sim` replays a seed, and prints the story of each wrong history. */
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";

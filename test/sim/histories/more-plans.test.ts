@@ -1,12 +1,12 @@
-/** Plans with particular faults, and the seeds that have revealed a bug. `run.ts` replays a seed. */
+/** Plans with particular faults, and the seeds that have revealed a bug. `./scripts/sim` replays a seed. */
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
-import { healingPlan, overloadedPlan, partitionedPlan, randomPlan } from "./plan.ts";
+import { overloadedPlan, randomPlan } from "./plan.ts";
 import { violationsOf } from "./promises.ts";
 import { simulate } from "./simulation.ts";
-import { splitEditPlan } from "./split-edit-plan.ts";
 import { headline } from "./story.ts";
+import { STRAINED } from "./strained.ts";
 
 function wrongHistories(seed: number, members: number): readonly string[] {
   return violationsOf(simulate(randomPlan(seed, members))).map(headline);
@@ -54,15 +54,18 @@ test.each([
   expect(wrongHistories(seed, members).filter((text) => text.startsWith("at rest"))).toEqual([]);
 });
 
-// A member that was away may repeat a level here, which the manual allows.
-const LOSSES = ["last word", "gap", "order", "group level", "at rest"];
+function strainedViolations(name: keyof typeof STRAINED, seed: number): readonly string[] {
+  const { counts, planOf } = STRAINED[name];
+  return violationsOf(simulate(planOf(seed)))
+    .filter(counts)
+    .map(headline);
+}
 
 // In seed 92, a member that had stalled took over before it read that the event was sent.
 const OVERLOADED_SEEDS = [...new Set([...seeds(1, 100), 92])];
 
 test.each(OVERLOADED_SEEDS)("overloaded members lose no notification (seed %i)", (seed) => {
-  const violations = violationsOf(simulate(overloadedPlan(seed)));
-  expect(violations.filter(({ promise }) => LOSSES.includes(promise)).map(headline)).toEqual([]);
+  expect(strainedViolations("overloaded", seed)).toEqual([]);
 });
 
 // In both, a member with the old script notifies a receiver after another has sent it the recovery.
@@ -83,13 +86,10 @@ const PARTITIONED_SEEDS = [
   527725105, // An old recovery arrives last, and its response is lost.
 ];
 
-// Both sides of a partition send, so events can repeat or arrive out of order.
 test.each([...new Set([...seeds(2, 60), ...PARTITIONED_SEEDS])])(
   "after network partitions heal, every receiver has each alert's current level (seed %i)",
   (seed) => {
-    const violations = violationsOf(simulate(partitionedPlan(seed)));
-    const final = ["last word", "group level", "at rest"];
-    expect(violations.filter(({ promise }) => final.includes(promise)).map(headline)).toEqual([]);
+    expect(strainedViolations("partitioned", seed)).toEqual([]);
   },
 );
 
@@ -97,10 +97,7 @@ test.each([...new Set([...seeds(2, 60), ...PARTITIONED_SEEDS])])(
 test.each([...new Set([...seeds(2, 200), 4, 16, 78])])(
   "if a network partition heals while notifications are queued, every receiver ends at the current level (seed %i)",
   (seed) => {
-    const violations = violationsOf(simulate(healingPlan(seed)));
-    expect(
-      violations.filter(({ promise }) => ["last word", "at rest"].includes(promise)).map(headline),
-    ).toEqual([]);
+    expect(strainedViolations("healing", seed)).toEqual([]);
   },
 );
 
@@ -109,10 +106,6 @@ test.each([...new Set([...seeds(2, 200), 4, 16, 78])])(
 test.each([...new Set([...seeds(4, 200), 8, 20, 40, 91])])(
   "changing a receiver during a network partition moves the open alerts to the new receiver (seed %i)",
   (seed) => {
-    const violations = violationsOf(simulate(splitEditPlan(seed)));
-    const repeats = ["duplicate", "order", "stray recovery"];
-    expect(violations.filter(({ promise }) => !repeats.includes(promise)).map(headline)).toEqual(
-      [],
-    );
+    expect(strainedViolations("split-edit", seed)).toEqual([]);
   },
 );

@@ -1,4 +1,4 @@
-/** Random plans with routes. `run.ts SEED --routes --members N` prints the timeline of one. */
+/** Random plans with routes. `./scripts/sim histories/routes SEED` prints the timeline of one. */
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";

@@ -1,4 +1,4 @@
-/** Stories of late, repeated and missed data. `run.ts` replays a seed, and prints what happened. */
+/** Stories of late, repeated and missed data. `./scripts/sim` replays a seed, and prints what happened. */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";

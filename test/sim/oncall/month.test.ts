@@ -1,4 +1,4 @@
-/** Random months of a team. `run.ts` replays a seed, and prints what happened. */
+/** Random months of a team. `./scripts/sim` replays a seed, and prints what happened. */
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";

@@ -1,4 +1,4 @@
-/** The rules of paging, for generated stories and for chosen ones. `run.ts` prints a story. */
+/** The rules of paging, for generated stories and for chosen ones. `./scripts/sim` prints a story. */
 
 import { afterAll, expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";

@@ -1,4 +1,4 @@
-/** Plans with particular faults, and the seeds that have revealed a bug. `run.ts` replays a seed. */
+/** Plans with particular faults, and the seeds that have revealed a bug. `./scripts/sim` replays a seed. */
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";

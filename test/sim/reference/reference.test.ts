@@ -1,4 +1,4 @@
-/** Random plans. `run.ts` replays a seed. */
+/** Random plans. `./scripts/sim` replays a seed. */
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";

@@ -1,11 +1,6 @@
-/**
- * Plays stories, and prints each one that breaks a rule. A single story also prints its messages.
- *
- *   bun test/sim/paging/run.ts FIRST-LAST [--shrink] [--first] [--delayed | --misled]
- *   bun test/sim/paging/run.ts 'group=false: 0 crit alpha, 20 ack alpha'
- */
+/** The plans of the paging simulator, for `./scripts/sim`. */
 
-import { parseArgs } from "node:util";
+import type { SimPlan } from "../sim-plan.ts";
 import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
 import {
@@ -17,14 +12,32 @@ import {
   TUTORIAL,
 } from "./story.ts";
 
-const options = {
-  shrink: { type: "boolean" },
-  first: { type: "boolean" },
-  delayed: { type: "boolean" },
-  misled: { type: "boolean" },
-} as const;
-const { positionals, values } = parseArgs({ options, allowPositionals: true });
-const generate = (values.delayed && delayedStoryOf) || (values.misled && misledStoryOf) || storyOf;
+export const PAGING_PLANS: readonly SimPlan[] = [
+  simPlan("stories", storyOf, "Nine actions in an incident, against the rules of paging"),
+  simPlan("delayed", delayedStoryOf, "The same with a second rota that has `after`"),
+  simPlan("misled", misledStoryOf, "The same with a wrong clock or a restored disk"),
+];
+
+function simPlan(name: string, generate: typeof storyOf, description: string): SimPlan {
+  const counts = new ExceptionCounts();
+  return {
+    name: `paging/${name}`,
+    description,
+    options: ["--shrink"],
+    async play(seed, { flags, isVerbose }) {
+      const story = generate(seed);
+      const violations = isVerbose ? await show(story) : counts.check(story, await play(story));
+      const [first, ...others] = violations;
+      if (first === undefined || !flags.has("--shrink")) return violations;
+      return [`${first}\n  '${formatStory(await shrink(story, first.split(":")[0]))}'`, ...others];
+    },
+    playStory: (line) => show(parseStory(line)),
+    summarize() {
+      counts.print();
+      return [];
+    },
+  };
+}
 
 /** Drops actions and parts of the setup for as long as the same rule is broken. */
 async function shrink(story, rule) {
@@ -57,22 +70,3 @@ async function show(story) {
   for (const [at, text] of lines) console.log(at.toFixed(1).padStart(8), text);
   return violationsOf(story, run);
 }
-
-const counts = new ExceptionCounts();
-for (const argument of positionals) {
-  const [first, last] = argument.split("-").map(Number);
-  if (last === undefined) {
-    const violations = await show(first ? generate(first) : parseStory(argument));
-    for (const text of violations) console.log(`Violates ${text}`);
-    if (violations.length > 0) process.exitCode = 1;
-  }
-  for (let seed = first; seed <= last && !(values.first && process.exitCode); seed++) {
-    const story = generate(seed);
-    const [text] = counts.check(story, await play(story));
-    if (text === undefined) continue;
-    const shown = values.shrink ? await shrink(story, text.split(":")[0]) : story;
-    console.log(`seed ${seed}: ${text}\n  '${formatStory(shown)}'`);
-    process.exitCode = 1;
-  }
-}
-if (positionals.some((one) => /^\d+-\d+$/.test(one))) counts.print();
