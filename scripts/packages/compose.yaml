@@ -6,7 +6,7 @@ x-environment: &environment
   KAPACITOR_CLUSTER_JOIN_2: kapacitor-3
   KAPACITOR_CLUSTER_JOIN_SECRET: ${JOIN_SECRET:?write JOIN_SECRET=... with a random secret to .env}
   # The settings of a new installation. When you upgrade, keep the value of your earlier file.
-  KAPACITOR_DEFAULTS: "1.9"
+  KAPACITOR_DEFAULTS: "1.10"
   KAPACITOR_LOAD_ENABLED: "true"
   KAPACITOR_LOAD_DIR: /etc/kapacitor/load
 

@@ -228,7 +228,7 @@ export class Agreement implements TaskObserver {
 
   started(task: Task): void {
     const { clock, engine } = this.#deps;
-    if (this.#isClosed || engine.isPartitioned(task)) return;
+    if (this.#isClosed || engine.isPartitioned(task.definition)) return;
     const nowMs = clock.monoMs();
     const savedMs = nowMs - (clock.now().ms - (task.state.savedUntilMs ?? ALWAYS_MS));
     const toMs = Math.max(task.startedMs, this.#joinedMs);

@@ -121,3 +121,16 @@ export const CATCH_UP_WAIT_MS_MAX = 60_000;
 /** Maximum alerts whose overruled events are remembered, and maximum events for each of them. */
 export const OVERRULED_ALERTS_MAX = 10_000;
 export const OVERRULED_EVENTS_MAX = 5;
+
+/** A takeover waits this long for absent members, if no other has a checkpoint of the partition. */
+export const CHECKPOINT_WAIT_MS = 60_000;
+export const CHECKPOINT_RETRY_MS = 1_000;
+
+/** How long a member that is asked for a checkpoint waits to learn that it has lost the partition. */
+export const CHECKPOINT_RELEASE_MS = 2_000;
+
+/** A checkpoint that has not been replaced for one to two of these periods is deleted. */
+export const CHECKPOINT_SWEEP_MS = 12 * 3_600_000;
+
+/** A piece of a checkpoint takes tasks until it has this many groups. */
+export const CHECKPOINT_PIECE_GROUPS = 5_000;

@@ -111,6 +111,12 @@ const SINCE_1_9: Sections = {
 `,
 };
 
+const SINCE_1_10: Sections = {
+  alert: `  # The health alert is critical when Kafka cannot be read, or when lag hides silent hosts.
+  critical-kafka-alerts = true
+`,
+};
+
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.4", SINCE_1_4],
@@ -119,6 +125,7 @@ const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.7", SINCE_1_7],
   ["1.8", SINCE_1_8],
   ["1.9", SINCE_1_9],
+  ["1.10", SINCE_1_10],
 ];
 
 /** Returns the settings that a value of `defaults` implies. */

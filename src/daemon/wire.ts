@@ -151,6 +151,7 @@ export async function wire(
     memberId,
     engine: engine.engine,
     store: base.store,
+    checkpoints: tasks.checkpoints,
     certificates: base.certificates,
     streamRules: (db: string) => streamRules(engine.engine, tasks.tasks, db),
     takesPart: () => !cluster.suspension.isSuspended,

@@ -13,6 +13,7 @@ import type { Point } from "#model/point.ts";
 import type { BatchFold, FoldedBatch } from "./batches/batch-fold.ts";
 import type { GroupCounts } from "./groups/group-counts.ts";
 import type { TaskTicks } from "./groups/group-expiry.ts";
+import type { GroupStamp } from "./kafka/group-stamp.ts";
 import { type EdgeType, outputType } from "./node.ts";
 import { NodeError } from "./node-error.ts";
 import type { PointRing } from "./points/point-ring.ts";
@@ -45,6 +46,7 @@ export class Edge implements NodeInput {
   readonly #timer: MessageTimer;
   readonly #groups: GroupCounts | undefined;
   #ticks: TaskTicks | undefined;
+  #stamp: GroupStamp | undefined = undefined;
   /** Counts the points that the tag index filtered out before they reached this edge. */
   unseen: { readonly unseen: number } | undefined = undefined;
   #collected = 0;
@@ -66,6 +68,10 @@ export class Edge implements NodeInput {
     this.#ticks = undefined;
   }
 
+  stampWith(stamp: GroupStamp): void {
+    this.#stamp = stamp;
+  }
+
   get parent(): string {
     return this.#from.name;
   }
@@ -76,10 +82,6 @@ export class Edge implements NodeInput {
 
   get type(): EdgeType {
     return outputType(this.#from.definition);
-  }
-
-  get feedsMerge(): boolean {
-    return this.#to.feedsMerge === true;
   }
 
   get wantsProgress(): boolean {
@@ -94,6 +96,7 @@ export class Edge implements NodeInput {
   point(group: Group, point: Point): void {
     this.#collected++;
     if (this.#ticks !== undefined) group.seen = this.#ticks.now;
+    if (this.#stamp !== undefined) this.#stamp.apply(group);
     if (this.#groups !== undefined) this.#groups.add(group, 1);
     if (!this.#enter(MESSAGE_STEPS)) return;
     try {
@@ -117,6 +120,9 @@ export class Edge implements NodeInput {
     if (this.#ticks !== undefined) {
       for (let i = 0; i < count; i++) (groups[i] as Group).seen = this.#ticks.now;
     }
+    if (this.#stamp !== undefined) {
+      for (let i = 0; i < count; i++) this.#stamp.apply(groups[i] as Group);
+    }
     if (this.#groups !== undefined) {
       for (let i = 0; i < count; i++) this.#groups.add(groups[i] as Group, 1);
     }
@@ -137,6 +143,7 @@ export class Edge implements NodeInput {
   run(group: Group, points: readonly Point[], count: number): void {
     this.#collected += count;
     if (this.#ticks !== undefined) group.seen = this.#ticks.now;
+    if (this.#stamp !== undefined) this.#stamp.apply(group);
     if (this.#groups !== undefined) this.#groups.add(group, count);
     const wasInRun = work.beginRun();
     try {
@@ -150,6 +157,7 @@ export class Edge implements NodeInput {
 
   beginBatch(group: Group, begin: BatchBegin): void {
     if (this.#ticks !== undefined) group.seen = this.#ticks.now;
+    if (this.#stamp !== undefined) this.#stamp.apply(group);
     this.#isBatchBroken = false;
     if (!this.#enter(MESSAGE_STEPS)) return;
     try {
@@ -201,6 +209,7 @@ export class Edge implements NodeInput {
       }
       this.#collected++;
       if (this.#ticks !== undefined) group.seen = this.#ticks.now;
+      if (this.#stamp !== undefined) this.#stamp.apply(group);
       if (this.#groups !== undefined) this.#groups.add(group, points.size);
       const call = this.#timer.active ? this.#timer.enter() : undefined;
       this.#to.batch(group, begin, points);
@@ -224,6 +233,7 @@ export class Edge implements NodeInput {
   folded(group: Group, begin: BatchBegin, batch: FoldedBatch): void {
     this.#collected++;
     if (this.#ticks !== undefined) group.seen = this.#ticks.now;
+    if (this.#stamp !== undefined) this.#stamp.apply(group);
     if (!this.#enter(MESSAGE_STEPS)) return;
     try {
       if (this.#timer.active) {
@@ -245,7 +255,7 @@ export class Edge implements NodeInput {
     return nextTimeOf(this.#to);
   }
 
-  progress(group: Group | undefined, ms: number, ns: number): void {
+  progress(group: Group, ms: number, ns: number): void {
     if (!this.#enter(MESSAGE_STEPS)) return;
     try {
       this.#to.progress?.(group, ms, ns);

@@ -15,8 +15,8 @@ import type { ScriptResult } from "#tick/environment.ts";
 import { SenderBacklogs } from "./backlogs/sender-backlogs.ts";
 import type { QueryProblem } from "./batches/query-report.ts";
 import type { Evictions } from "./groups/idle-groups.ts";
-import { PartitionSeries } from "./groups/partition-series.ts";
 import type { SourceError } from "./io-ports.ts";
+import { PartitionHost } from "./kafka/partition-host.ts";
 import { OVERLOAD_WAIT_MS } from "./limits.ts";
 import { Admission } from "./overload/admission.ts";
 import { OverloadRecord } from "./overload/overload-record.ts";
@@ -74,13 +74,13 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   readonly rules: StatusReader;
   readonly admission: Admission;
   readonly overload: OverloadRecord;
+  readonly partitions: PartitionHost;
   readonly #services: EngineServices;
   readonly #skips: SkippedWork;
   readonly #master: TaskMaster;
   readonly #writes: WriteQueue;
   readonly #cleanup: SeriesCleanup;
   readonly #table: SeriesTable;
-  readonly #parts = new PartitionSeries();
   readonly #meters = new Map<string, RateMeter>();
   /** The alert IDs of `forgetRestoredAlert`, by task. */
   readonly #finishedAlerts = new Map<string, Set<string>>();
@@ -123,7 +123,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       },
     );
     this.#table = table;
-    const shared = { services: this.#services, table, parts: this.#parts };
+    const shared = { services: this.#services, table };
+    this.partitions = new PartitionHost(this.#services, this.#master);
     this.rules = new StatusReader(this.#master, services.clock);
     this.#writes = new WriteQueue({ ...shared, master: this.#master, overload }, options);
     this.#cleanup = new SeriesCleanup({ ...shared, tasks: () => this.#master.tasks() }, options);
@@ -258,19 +259,14 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     return this.#services.udfs.caughtUp();
   }
 
-  forget(part: number): void {
-    const isOver = this.#parts.take(part);
-    for (const task of this.#master.tasks()) {
-      if (!this.#master.isPartitioned(task)) continue;
-      task.betweenMessages(() => void task.pipeline.forgetGroups(isOver));
-    }
-    this.#services.alerts.partitionLost?.(part);
-  }
-
   /** Clears a task's state for an alert that was resolved manually. */
   forgetAlert(task: string, id: string): void {
     const running = this.#master.get(task);
-    running?.betweenMessages(() => running.pipeline.forgetAlert(id));
+    running?.betweenMessages(() => {
+      running.pipeline.forgetAlert(id);
+      // A replay of the partition would bring the alert back.
+      running.pipeline.kafka?.saveSoon(running.dbrps);
+    });
   }
 
   /** Like `forgetAlert`, but it waits for a task that has yet to start from its snapshot. */
@@ -286,7 +282,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   /** True if the task's input is partitioned among the members. */
-  isDivided(task: Pick<TaskDefinition, "dbrps">): boolean {
+  isDivided(task: Pick<TaskDefinition, "dbrps" | "type">): boolean {
     return this.#master.isPartitioned(task);
   }
 

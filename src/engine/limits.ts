@@ -389,3 +389,16 @@ export const SKIPPED_PERIODS_SHOWN_MS = 3_600_000;
 
 /** A rule reports its gaps once it has been catching up for this long, in ms. */
 export const PERIOD_LAG_SHOWN_MS = 300_000;
+
+/** A Kafka partition is lagging while it has not been read up to this long ago, in ms. */
+export const PARTITION_LAG_MS = 3_000;
+/** After a broker was unreachable, barriers wait at most this long for the agents' backlogs, in ms. */
+export const PARTITION_SETTLE_MS = 30_000;
+/** The number of such outages that a partition remembers. */
+export const PARTITION_GAPS_KEPT = 8;
+/** A group that changes its Kafka partition twice within this time is shared by them, in ms. */
+export const SHARED_GROUP_MS = 10 * 60_000;
+/** The silent groups of a node about which the other members are asked at one tick. */
+export const ABSENCE_GROUPS_MAX = 10_000;
+/** The part of a `.for()` that a reread covers, in ms. Alerts wait until the reread has ended. */
+export const REREAD_FOR_MS_MAX = 15 * 60_000;

@@ -18,6 +18,7 @@ import type { KnownMeasurement } from "#model/series-table.ts";
 import type { PropertyCall, ScriptResult, TaskType, TickValue } from "#tick/environment.ts";
 import type { SenderBacklogs } from "./backlogs/sender-backlogs.ts";
 import type { IoPorts, PeriodMarks } from "./io-ports.ts";
+import type { PartitionHost } from "./kafka/partition-host.ts";
 import type { Admission, Ticket } from "./overload/admission.ts";
 import type { OverloadRecord } from "./overload/overload-record.ts";
 import type { Proposal } from "./replication/ports.ts";
@@ -52,8 +53,10 @@ export type Precision = "ns" | "u" | "ms" | "s" | "m" | "h";
 export interface WriteDestination {
   readonly db: string;
   readonly rp: string;
-  /** The source partition, for `PartitionedEngine.forget`. Never 0. */
+  /** The ID of the Kafka partition. Never 0. */
   readonly part?: number;
+  /** The write fails once this returns false, because another member may own the partition. */
+  readonly hasLease?: () => boolean;
   /**
    * True if these points were already processed, here or by another member, so their alerts have
    * been sent.
@@ -236,11 +239,13 @@ export interface EngineHost {
 
 /** The engine's interface for sources that are partitioned among members. */
 export interface PartitionedEngine extends Pick<EngineHost, "take" | "write"> {
-  /** Deletes the groups of a partition that another member has taken over. */
-  forget(part: number): void;
+  readonly partitions: Pick<
+    PartitionHost,
+    "forget" | "load" | "open" | "save" | "settled" | "taskIds"
+  >;
   /**
    * The longest history that any task on the database needs, in ms, or 0 without tasks. A member
-   * that takes over a partition rereads this much.
+   * that takes over a partition without a checkpoint rereads this much.
    */
   memoryMs(dbrp: Dbrp): number;
 }
@@ -313,7 +318,7 @@ export interface AlertPort extends EventPublisher {
   closeInline(topic: string): void;
   /** Called by each alert node when its task stops. */
   taskStopped?(task: string): void;
-  /** Called by `PartitionedEngine.forget`. */
+  /** Called by `PartitionHost.forget`. */
   partitionLost?(part: number): void;
   /** Resolves when everything published so far is durable. Rejects if the disk write fails. */
   settled(): Promise<void>;
@@ -358,7 +363,7 @@ export interface EngineServices extends IoPorts {
   /** This member's `[cluster] partitioned-by`. Senders can move here, also from a removed partition. */
   partitionedBy?(): readonly string[] | undefined;
   /** True if the task reads from Kafka, whose partitions move between members. */
-  isDivided?(task: Pick<RunningTask, "dbrps">): boolean;
+  isDivided?(task: Pick<RunningTask, "dbrps" | "type">): boolean;
   /** `[task] compare-hosts`. */
   readonly comparesHosts?: boolean;
   /** `[alert] report-stale-data`. */

@@ -4,15 +4,24 @@ export interface InputProblem {
   /** The source's display name. */
   readonly name: string;
   readonly problem: string;
+  /** True if rules miss data that no other member evaluates in their place. */
+  readonly isBlind?: boolean;
+  /** True if nothing is wrong but that hosts cannot be reported as silent. */
+  readonly isOnlyHeld?: boolean;
 }
 
 export class InputProblems {
-  readonly #problems = new Map<string, string>();
+  readonly #problems = new Map<string, InputProblem>();
 
   /** Sets a source's problem. `undefined` clears it. */
-  set(name: string, problem: string | undefined): void {
+  set(name: string, problem: string | undefined, isBlind = false): void {
     if (problem === undefined) this.#problems.delete(name);
-    else this.#problems.set(name, `cannot be read: ${problem}`);
+    else
+      this.#problems.set(name, {
+        name,
+        problem: `cannot be read: ${problem}`,
+        ...(isBlind && { isBlind }),
+      });
   }
 
   clear(): void {
@@ -20,6 +29,6 @@ export class InputProblems {
   }
 
   list(): readonly InputProblem[] {
-    return [...this.#problems].map(([name, problem]) => ({ name, problem }));
+    return [...this.#problems.values()];
   }
 }

@@ -87,6 +87,24 @@ export const KAFKA_WRITE_BYTES = 256 * 1024;
 /** Interval for committing Kafka offsets. After a crash, this much is read again. */
 export const KAFKA_COMMIT_MS = 250;
 
+/** The delay of a checkpoint that a rule has requested, in which further requests join it. */
+export const KAFKA_CHECKPOINT_PAUSE_MS = 1_000;
+
+/** Maximum fraction of time spent on capturing checkpoints. Encoding them takes as long again. */
+export const KAFKA_CHECKPOINT_TIME_SHARE = 0.02;
+
+/** An older checkpoint is used only if replaying from it takes no longer than a reread. */
+export const KAFKA_CHECKPOINT_AGE_MS = 3_600_000;
+
+/** A partition is reported once it lags, or has held back the timers of its hosts, for this long. */
+export const KAFKA_LAG_REPORTED_MS = 60_000;
+
+/** Maximum rewind marks in a checkpoint. */
+export const KAFKA_SAVED_MARKS_MAX = 100;
+
+/** Maximum end offsets that a lagging partition remembers. */
+export const KAFKA_END_OFFSETS_MAX = 1_000;
+
 /** Maximum rewind marks per Kafka partition. Beyond it, every other mark is dropped. */
 export const KAFKA_MARKS_MAX = 10_000;
 

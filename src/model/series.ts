@@ -38,11 +38,6 @@ export class Series {
   readonly index: number;
   /** Per-node caches. Write to them with `setSlot`. */
   slots: readonly unknown[] = NO_SLOTS;
-  /**
-   * The source partition that the series' last point came from, or 0 if the source is not
-   * partitioned.
-   */
-  part = 0;
   /** The hash that identifies the series between members, or 0 until it is needed. */
   id = 0;
   /** The engine's record of the host that sends the series, once a point has arrived. */

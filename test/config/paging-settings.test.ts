@@ -32,7 +32,7 @@ test("every recommended setting is named when it is missing", () => {
 });
 
 test("equal settings show no difference, regardless of their spelling and the host", () => {
-  const moved = 'defaults = "1.9"\nhostname = "new"\n[http]\nbind-address = ":1234"\n';
+  const moved = 'defaults = "1.10"\nhostname = "new"\n[http]\nbind-address = ":1234"\n';
   expect(changes(sectionsText(RECOMMENDED) + SERVICES, moved + SERVICES)).toEqual([]);
 });
 

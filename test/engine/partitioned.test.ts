@@ -12,6 +12,25 @@ const ALERT = `stream|from().measurement('m').groupBy('host')
 const WINDOW = `stream|from().measurement('m').groupBy('host')
   |window().period(10s).every(10s).align()|count('v')|httpOut('out')`;
 
+test("a reread alert that its topic lacks is sent with the next point, and so is its recovery", async () => {
+  const world = new TestEngine({ partitioned: PARTITIONED });
+  world.start("task", ALERT);
+  await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 1, isRepeated: true });
+  await write(world, "m,host=a v=5 2\nm,host=b v=0 2\nm,host=a v=5 3", { part: 1 });
+  expect(world.alerts.events.map(({ id, level }) => `${id} ${level}`)).toEqual(["a 3", "b 0"]);
+});
+
+test("a reread covers the delay of an alert up to a limit, but not that of a deadman", () => {
+  const minutesOf = (script) => {
+    const world = new TestEngine({ partitioned: PARTITIONED });
+    world.start("t", `stream|from()${script}`);
+    return world.engine.memoryMs(PARTITIONED[0]) / 60_000;
+  };
+  const alert = "|alert().crit(lambda: TRUE)";
+  const scripts = [`${alert}.for(5m)`, `${alert}.for(24h)`, "|deadman(0.0, 1m).for(5m)"];
+  expect(scripts.map(minutesOf)).toEqual([6, 16, 1]);
+});
+
 /** `part` is the source partition. */
 function write(
   { engine }: TestEngine,
@@ -25,9 +44,12 @@ function write(
 test("reread points send no notifications, but later changes do", async () => {
   const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("task", ALERT);
-  await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 1, isRepeated: true });
+  await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 1 });
+  world.engine.partitions.forget(1);
+  world.alerts.events.length = 0;
+  await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 2, isRepeated: true });
   expect(world.alerts.events).toEqual([]);
-  await write(world, "m,host=a v=5 2\nm,host=b v=0 2\nm,host=c v=5 2", { part: 1 });
+  await write(world, "m,host=a v=5 2\nm,host=b v=0 2\nm,host=c v=5 2", { part: 2 });
   const told = world.alerts.events.map(({ id, level, isDivided }) => [id, level, isDivided]);
   expect(told).toEqual([
     ["b", 0, true],
@@ -59,7 +81,7 @@ test("the groups of a reassigned partition are deleted, and the others stay", as
   world.start("task", WINDOW);
   await write(world, "m,host=a v=1 1\nm,host=b v=1 1", { part: 1 });
   await write(world, "m,host=c v=1 1\nm,host=c v=1 2", { part: 2 });
-  world.engine.forget(1);
+  world.engine.partitions.forget(1);
   await write(world, "m,host=a v=1 11\nm,host=c v=1 11", { part: 2 });
   const rows = world.engine.endpoint("task", "out")?.series ?? [];
   expect(rows.map(({ tags, values }) => [tags?.["host"], values?.[0]?.[1]])).toEqual([["c", 2]]);
@@ -91,7 +113,7 @@ test("an alert keeps firing when its duration began before the points that are r
   );
   const at = (second, value) => `m,host=a v=${value} ${2_000_000_000 + second}`;
   await write(world, `${at(0, 5)}\n${at(600, 5)}`, { part: 1 });
-  world.engine.forget(1);
+  world.engine.partitions.forget(1);
   await write(world, `${at(590, 5)}\n${at(600, 5)}`, { part: 1, isRepeated: true });
   await write(world, `${at(610, 5)}\n${at(620, 0)}`, { part: 1 });
   const events = world.alerts.events.map(({ level, time }) => [level, time.ms / 1_000 - 2e9]);

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Commit } from "#clients/kafka/consumer.ts";
 import type { KafkaBatch } from "#clients/kafka/records.ts";
+import { Partition } from "#engine/kafka/partition.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { PartitionReader } from "#ingest/kafka/partition-reader.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -33,6 +34,17 @@ function range(start: number, end: number, firstMs = 0) {
   return { ...place, committed: undefined, note: "", start, end, offsetAt };
 }
 
+/** A member that has no checkpoints. The simulator covers those. */
+const withoutCheckpoints = {
+  group: "g",
+  checkpointMs: 0,
+  checkpoints: {
+    open: () => ({ find: async () => undefined, save: async () => {}, close() {} }),
+  },
+  hasLease: () => true,
+  pollEndOffsets() {},
+};
+
 /** Bodies that were written, and commits, in order. */
 class World {
   readonly clock = new VirtualClock();
@@ -41,6 +53,7 @@ class World {
   outcome: (body: string) => Promise<WriteOutcome> = (body) =>
     Promise.resolve({ kind: "written", points: body.trim().split("\n").length });
   readonly options = {
+    ...withoutCheckpoints,
     db: "d",
     rp: "r",
     format: { kind: "influx" },
@@ -55,7 +68,12 @@ class World {
         return this.outcome(text);
       },
       take: () => Promise.reject(new Error("these are lines")),
-      forget: () => this.events.push("forget"),
+      partitions: {
+        open: (dbrp, source) => new Partition(1, dbrp, source, this.clock),
+        save: async () => ({}),
+        settled: async () => {},
+        forget: () => this.events.push("forget"),
+      },
       memoryMs: () => 2_000,
     },
     commit: async (commits: readonly Commit[]) => {
@@ -94,7 +112,7 @@ describe("a partition", () => {
     await taking;
     await world.second();
     expect(world.events).toEqual(["write a v=1 | b v=1", "commit 42"]);
-    expect(world.reader.progress()).toEqual([{ ...place, lag: 58, behindMs: 0 }]);
+    expect(world.reader.progress()).toEqual([{ ...place, lag: 58, behindMs: 0, heldMs: 2_000 }]);
   });
 
   test("is not committed when an alert could not be written to disk", async () => {
@@ -140,6 +158,7 @@ describe("a partition", () => {
     const world = new World();
     expect(await world.begin(40, '{"from":3}')).toBe(10);
     world.reader.lost(place);
+    await world.second();
     expect(world.events).toEqual(["forget"]);
     expect(await world.begin(40, "another program's")).toBe(40);
     // The topic was made anew.
@@ -195,11 +214,28 @@ describe("a partition", () => {
     expect(world.events.filter((event) => event.startsWith("write")).at(-1)).toBe("write b v=1");
   });
 
+  test("is not evaluated without a lease, until a heartbeat has renewed it", async () => {
+    const world = new World();
+    let hasLease = false;
+    const reader = new PartitionReader({ ...world.options, hasLease: () => hasLease });
+    await reader.begin({ ...range(10, 100), committed: 40 });
+    const expelled = () => Promise.reject(new Error("unknown member"));
+    const refused = reader.take({ ...batch(40, ["a v=1"]), heartbeat: expelled });
+    await expect(refused).rejects.toThrow("unknown member");
+    expect(world.events).toEqual([]);
+    const heartbeat = async () => {
+      hasLease = true;
+    };
+    await reader.take({ ...batch(40, ["a v=1"]), heartbeat });
+    expect(world.events).toEqual(["write a v=1"]);
+  });
+
   test("names the record of what is no line protocol, and takes all beside it", async () => {
     const told: string[] = [];
     const { engine } = new TestEngine();
     engine.start({ ...taskOf("t", "stream|from()|httpOut('o')"), dbrps: [{ db: "d", rp: "r" }] });
     const reader = new PartitionReader({
+      ...withoutCheckpoints,
       db: "d",
       rp: "r",
       format: { kind: "influx" },
@@ -210,6 +246,7 @@ describe("a partition", () => {
       log: logTo(({ fields }) => told.push(`${fields["offset"]}: ${fields["err"]}`)),
     });
     await reader.begin({ ...range(10, 100), committed: 40 });
+    told.length = 0;
     const texts = ["a v=1", 'b v=1\nbad "open=\nc v=1', "d v=1", "worse", "e v=1"];
     await reader.take(batch(40, texts));
     expect(

@@ -221,8 +221,8 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
     await keeps("kapacitor-v14", "1.4");
 
     helm("install", "kapacitor");
-    expect(await defaultsOf("kapacitor")).toBe("1.9");
-    await keeps("kapacitor", "1.9");
+    expect(await defaultsOf("kapacitor")).toBe("1.10");
+    await keeps("kapacitor", "1.10");
     helm("upgrade", "kapacitor", "--set-string", "config.defaults=1.0");
     expect(await defaultsOf("kapacitor")).toBe("1.0");
   },

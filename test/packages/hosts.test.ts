@@ -33,7 +33,7 @@ import { makeHere } from "./made.ts";
 import { type Installed, mainJob } from "./main-job.ts";
 import { CONFIGURATION, originalPackage } from "./original.ts";
 
-const RECOMMENDED = 'defaults = "1.9"';
+const RECOMMENDED = 'defaults = "1.10"';
 const LATER = "99.0.0";
 const DATA = "var/lib/kapacitor";
 
@@ -169,7 +169,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     host.type(install);
     expect(host.type("kapacitord config")).toContain(RECOMMENDED);
     // An installation of 1.4.0 keeps its settings, even if it has no data yet.
-    host.type(`sed -i '1s/"1.9"/"1.4"/' /etc/kapacitor/kapacitor.conf`);
+    host.type(`sed -i '1s/"1.10"/"1.4"/' /etc/kapacitor/kapacitor.conf`);
     host.type(install);
     expect(host.type("kapacitord config")).toContain('defaults = "1.4"');
     await begin(host);

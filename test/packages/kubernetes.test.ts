@@ -72,7 +72,7 @@ test.skipIf(missingProgram("docker-compose") !== undefined)(
         rpcAdvertise: `${name}:9091`,
         autoJoin: { secret: SECRET, addresses, initialMembers: 3 },
       });
-      expect(config).toMatchObject({ defaults: "1.9", cluster: { "share-by-default": true } });
+      expect(config).toMatchObject({ defaults: "1.10", cluster: { "share-by-default": true } });
     }
   },
 );
@@ -98,7 +98,7 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
     const { config, notes } = loadConfig({ file: { path: "kapacitor.conf", text }, environment });
     expect(notes).toEqual([]);
     expect(config).toMatchObject({
-      defaults: "1.9",
+      defaults: "1.10",
       alert: { redundancy: 3, "route-topics": ["*"] },
       http: { "auth-enabled": true },
       influxdb: [{ enabled: false }],

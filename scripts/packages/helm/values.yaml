@@ -13,7 +13,7 @@ imagePullSecrets: []
 
 # kapacitor.conf, as YAML. Your values are merged into these. The chart sets the host name, the
 # directories, the HTTP port and the automatic join. On new volumes, `helm install` also selects
-# `defaults: "1.9"`, unless you set that key.
+# `defaults: "1.10"`, unless you set that key.
 config:
   default-retention-policy: autogen
   alert:

@@ -14,7 +14,7 @@ if [ ! -e /etc/kapacitor/kapacitor.conf ]; then
 fi
 # Only a new installation gets the recommended settings, so that an upgrade changes no behaviour.
 if [ -z "$(ls -A /var/lib/kapacitor)" ] && [ "$(cat /etc/kapacitor/kapacitor.conf)" = "$(cat /usr/share/kapacitor/kapacitor.conf)" ]; then
-  { printf '%s\n' 'defaults = "1.9"' ''; cat /usr/share/kapacitor/kapacitor.conf; } > /etc/kapacitor/kapacitor.conf
+  { printf '%s\n' 'defaults = "1.10"' ''; cat /usr/share/kapacitor/kapacitor.conf; } > /etc/kapacitor/kapacitor.conf
 fi
 if command -v systemctl >/dev/null 2>&1; then
   # A unit that the original's package copied there would hide this one.

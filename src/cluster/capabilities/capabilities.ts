@@ -132,6 +132,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   ["holidays of rotas", "own contact methods", "paging a rota", "route-key route.level"],
   "check-ins by email",
   "button scopes",
+  "kafka checkpoints",
 ];
 
 /**

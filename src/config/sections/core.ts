@@ -128,6 +128,9 @@ export const alert = defineSection({
     "report-rejected-emails": flag(false, {
       doc: "Send a health alert when emails to a revoked, expired or unknown token keep being rejected. If false, the alert is listed but notifies nobody.",
     }),
+    "critical-kafka-alerts": flag(false, {
+      doc: "Make the health alert critical when Kafka cannot be read, or when lag keeps silent hosts from being reported. If false, an outage or a lag is a warning.",
+    }),
     "disk-free-min": text("256m", {
       numbers: true,
       doc: "Raise a health alert when free disk space falls below this size. Give bytes, or a number with the suffix k, m or g.",

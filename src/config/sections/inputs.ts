@@ -220,7 +220,7 @@ export const kafkaInput = defineListSection({
     database: text("kafka", { doc: "Database that the points are assigned to." }),
     "retention-policy": text(),
     "partitioned-by": texts([], {
-      doc: "Tags that producers use as the partition key. `kapacitor define` warns if a task does not group by these tags.",
+      doc: "Tags that producers use as the partition key. `apply` and `define` warn if a task does not group by these tags.",
     }),
     begin: text("newest", {
       oneOf: ["newest", "oldest"],

@@ -5,8 +5,12 @@
 
 import { checkTasks } from "#agreement/calls/check-tasks.ts";
 import { claimSenders } from "#agreement/calls/claim-senders.ts";
+import { copyCheckpoint } from "#agreement/calls/copy-checkpoint.ts";
 import { fetchSenderState } from "#agreement/calls/fetch-sender-state.ts";
 import { fetchTaskState } from "#agreement/calls/fetch-task-state.ts";
+import { findCheckpoint } from "#agreement/calls/find-checkpoint.ts";
+import { readAbsences } from "#agreement/calls/read-absences.ts";
+import { readCheckpoint } from "#agreement/calls/read-checkpoint.ts";
 import { readSourceTimes } from "#agreement/calls/read-source-times.ts";
 import { reportOverruled } from "#agreement/calls/report-overruled.ts";
 import { sampleInputs } from "#agreement/calls/sample-inputs.ts";
@@ -106,4 +110,8 @@ export const CALLS: readonly Call[] = [
   readStanding, // 48
   readSilenceMatches, // 49
   compareDisk, // 50
+  findCheckpoint, // 51
+  readCheckpoint, // 52
+  copyCheckpoint, // 53
+  readAbsences, // 54
 ];

@@ -1,6 +1,8 @@
-/** Opens the service that lets this member's tasks catch up with those of other members. */
+/** Opens the services that let this member's tasks catch up with those of other members. */
 
 import { Agreement } from "#agreement/agreement.ts";
+import { connectAbsenceChecks } from "#agreement/checkpoints/absence-peers.ts";
+import { CheckpointService } from "#agreement/checkpoints/checkpoint-service.ts";
 import type { AlertService } from "#delivery/service/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -38,4 +40,17 @@ export function openAgreement(
   closers.push(() => agreement.close());
   agreement.open();
   return agreement;
+}
+
+/** Lets the state of Kafka partitions move between members. */
+export function openCheckpoints(
+  member: Member,
+  engine: InProcessEngine,
+  { topicSync }: Pick<Delivery, "topicSync">,
+  closers: Closers,
+): CheckpointService {
+  connectAbsenceChecks(engine.partitions.absences, member);
+  const service = new CheckpointService({ ...member, refreshTopics: () => topicSync.refresh() });
+  closers.push(() => service.close());
+  return service;
 }

@@ -24,6 +24,7 @@ import type { Statistic } from "#lib/statistic.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
+import { kafkaAdvisories } from "#rules/lint/kafka-hints.ts";
 import { queryError, sourceAdvisories } from "#rules/lint/query-hints.ts";
 import { sourceSettingAdvisories } from "#rules/lint/source-settings.ts";
 import { taskHints } from "#rules/lint/task-hints.ts";
@@ -153,8 +154,10 @@ function apiServices(parts: ApiDeps): HttpServices {
         { clock: base.run.clock, environment: engine.options.environment },
         engine.outside,
       ),
-    sourceAdvice: (task) =>
-      sourceAdvisories(engine.options.environment, task, engine.outside.prometheus),
+    sourceAdvice: (task) => [
+      ...sourceAdvisories(engine.options.environment, task, engine.outside.prometheus),
+      ...kafkaAdvisories(config, engine.options.environment, task),
+    ],
     queryAdvice: tasks.queryAdvice,
     queryError: (task) => queryError(engine.options.environment, task, engine.outside.prometheus),
     advice: (task) => taskHints(task, config, engine.options.environment, engine.outside),

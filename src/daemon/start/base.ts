@@ -4,6 +4,7 @@
  */
 
 import { existsSync, rmSync, statSync } from "node:fs";
+import { checkpointHeads, checkpointPieces } from "#agreement/checkpoints/stored-checkpoints.ts";
 import { heldEvents } from "#agreement/held-journal.ts";
 import { lostPartitions } from "#agreement/senders/lost-partitions.ts";
 import { ALERT_KINDS } from "#alert/tables/registry.ts";
@@ -106,6 +107,8 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   silences,
   nodeSnapshots,
   snapshotSegments,
+  checkpointHeads,
+  checkpointPieces,
   engineRuns,
   ...OWNERSHIP_KINDS,
   ...LOG_KINDS,

@@ -148,7 +148,9 @@ function memberStatus(parts: DoctorParts): MemberStatus {
     alerting.alerts.reports.stuckHandlers().map((one) => [subjectOf(one), one]),
   );
   const messages = failingHandlerIssues(stuck.values(), 0, subjectOf).map((one) => one.message);
+  const splitHosts = engine.engine.partitions.splitHosts(STATUS_ENTRIES_MAX);
   return {
+    ...(splitHosts.length > 0 && { splitHosts }),
     receivers: messages.slice(0, STATUS_ENTRIES_MAX),
     unread: unreadWrites(engine.engine),
     ...(base.config.heartbeat.url !== "" && { heartbeat }),

@@ -328,6 +328,7 @@ function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents):
   const { config } = base;
   const sources = {
     ownDatabase: config.stats.database,
+    isBlindnessCritical: config.alert["critical-kafka-alerts"],
     ingress: () => engine.engine.ingress(),
     broken: () => [
       ...subscribing.subscriptions.silent.map((name) => ({
@@ -335,7 +336,6 @@ function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents):
         problem: "cannot send its writes to this member",
       })),
       ...(inputs.problems?.() ?? []),
-      ...(inputs.behind?.() ?? []).map((name) => ({ name, problem: "is lagging" })),
     ],
   };
   return new InputCheck(sources);

@@ -12,6 +12,7 @@ import { partitionTags } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { RouteService } from "#delivery/handlers/routing/route-service.ts";
 import type { SourceError } from "#engine/io-ports.ts";
+import type { Checkpoints } from "#engine/kafka/ports.ts";
 import { sideloadSources } from "#engine/nodes/sideload.ts";
 import { sharedDefinitions } from "#health/doctor/local-inventory.ts";
 import { everyAligned } from "#lib/clock.ts";
@@ -39,7 +40,7 @@ import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import type { HandlerDefinitions } from "#topics/ports.ts";
 import type { Member } from "../member.ts";
-import { openAgreement } from "./agreement.ts";
+import { openAgreement, openCheckpoints } from "./agreement.ts";
 import type { Alerting } from "./alerting.ts";
 import { sourcePortOf } from "./alerting.ts";
 import type { Base } from "./base.ts";
@@ -55,6 +56,7 @@ export interface Tasks extends RuleInputs {
   readonly templates: TemplateService;
   readonly clusterTasks: ClusterTasks;
   readonly agreement: Agreement;
+  readonly checkpoints: Checkpoints;
   readonly shared: SharedTasks;
   readonly openAlerts: OpenAlerts;
   /** The caller must open this service. */
@@ -163,6 +165,7 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
     },
     closers,
   );
+  const checkpoints = openCheckpoints(member, engine, delivery, closers);
   const ruleInputs = openRuleInputs(
     base,
     { engine: features.engine, membership, tasks, shared, records: member.shared },
@@ -340,6 +343,7 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
     templates,
     clusterTasks,
     shared,
+    checkpoints,
     agreement,
     openAlerts,
     deletedRules,

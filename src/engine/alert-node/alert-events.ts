@@ -134,6 +134,18 @@ export class AlertEvents {
     });
   }
 
+  /** False if the topic is not meant to have the node's level. */
+  get sharesLevel(): boolean {
+    return this.#options.flapping === undefined && this.#topics.takeRecoveries();
+  }
+
+  /** Makes the first evaluation after a takeover raise an event if the topic has another level. */
+  compareWithTopic(known: AlertGroup, id: string): void {
+    if (id === "" || this.#topics.isEmpty || !this.sharesLevel) return;
+    known.outdatedId = id;
+    known.isTakenOver = true;
+  }
+
   /** The state of a new group's alert in the topics. */
   stateOf(group: Group, name: string, series: Series): EventState | undefined {
     if (this.#topics.areBlank) return undefined;
@@ -423,6 +435,8 @@ export class AlertEvents {
         if (this.#context.services.alerts.hold?.(propose) === true) known.heldEvents++;
         else this.#topics.publish(placed, migration);
       });
+      // A replay sends nothing, but the previous owner may not have sent this event either.
+      if (this.#context.kafka?.isRepeated) this.compareWithTopic(known, id);
     }
     return message;
   }

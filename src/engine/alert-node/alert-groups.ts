@@ -6,7 +6,7 @@
  */
 
 import { type EventState, startOf } from "#alert/events/event.ts";
-import { INFO, OK, WARNING } from "#alert/level.ts";
+import { OK } from "#alert/level.ts";
 import { compareTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import { Group, NO_DIMENSIONS } from "#model/group.ts";
 import type { Series } from "#model/series.ts";
@@ -36,6 +36,7 @@ import { GroupFinder, mayBeOfGroup } from "./group-finder.ts";
 import type { InhibitingGroups } from "./inhibiting-groups.ts";
 import { tracksOkGroups } from "./missing-data.ts";
 import { PreviousNames, withTaskName } from "./previous-ids.ts";
+import { ancestorsOf } from "./stateful-ancestors.ts";
 import type { StoppedSeries } from "./stopped-series.ts";
 import type { WarmUp } from "./warm-up.ts";
 
@@ -45,6 +46,8 @@ export const FRESH = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
 /** Replaces `FRESH` after a restart, until the group has been looked up in the topics. */
 const UNCHECKED = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
 
+/** Like `UNCHECKED`, for a group from the checkpoint of a Kafka partition, whose state is exact. */
+const TAKEN_OVER = new AlertGroup(NO_GROUP, 0, ZERO_TIME.ms, ZERO_TIME.ns);
 const NONE: ReadonlySet<AlertGroup> = new Set();
 
 /** Optional components that track the groups' levels. */
@@ -57,6 +60,8 @@ export interface GroupWatchers {
 
 export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly isDisposable: boolean;
+  /** True if the task reads from Kafka and the node follows ticks, which a replay does not repeat. */
+  readonly followsTicks: boolean;
   /** Number of past levels kept per group for flap detection. 0 keeps only the last level. */
   readonly #history: number;
   readonly #holds: boolean;
@@ -106,6 +111,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     { inhibiting, absent, stopped, warmUp }: GroupWatchers,
   ) {
     this.#history = options.flapping?.history ?? 0;
+    this.followsTicks =
+      context.kafka !== undefined &&
+      ancestorsOf(context.definition).some(({ type }) => type.method === "stats");
     this.#holds = options.forRule !== undefined;
     this.#tracksAll = tracksOkGroups(options);
     this.#events = events;
@@ -187,21 +195,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         this.#orphaned = loaded.filter(({ group }) => !this.#hasCurrentGrouping(group));
       },
       moving: {
-        save: (out) => {
-          const { split, single } = this.#saveLines(out);
-          const unpublished = this.#saveUnpublished(out);
-          const absences = this.#stopped?.save(out);
-          const lists = [this.#warmUp?.save(out), split, single, absences, unpublished];
-          return lists.map((rows = []) => rows.filter(([group]) => Number(group) >= 0));
-        },
+        save: (out) => this.#saveMoving(out),
         load: (saved, from) => {
-          const lists = savedList(saved).map((all) =>
-            savedList(all).map((one) => savedList(one).map(savedText)),
-          );
-          this.#restoreDetails(this.#loaded.splice(0), lists, from);
-          this.#restoreRows(lists[3] ?? [], from, (known, row) => this.#stopped?.load(known, row));
           // The old partition takes a sender that has left for missing, but cannot publish that level.
-          this.#restoreRows(lists[4] ?? [], from, (known, [wasOverruled]) => {
+          this.#restoreRows(this.#loadMoving(saved, from), from, (known, [wasOverruled]) => {
             if (wasOverruled === "true") known.delay = undefined;
             markUnpublished(known);
           });
@@ -209,6 +206,14 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       },
       alert: {
         names,
+        checkpoint: {
+          save: (out) => [
+            ...names,
+            this.#saveMoving(out),
+            this.#stopped?.partitions?.save(out) ?? [],
+          ],
+          load: (saved, from) => this.#loadCheckpoint(savedList(saved), from),
+        },
         inherit: (saved, { emptied, removed }, renamedFrom) => {
           this.#emptied = this.#warmUp && emptied;
           const read = (one: unknown): AlertNames => {
@@ -227,6 +232,40 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         finishEdit: (own, from) => this.#finishEdit(own, from),
       },
     };
+  }
+
+  #saveMoving(out: SnapshotWriter): unknown {
+    const { split, single } = this.#saveLines(out);
+    const unpublished = this.#saveUnpublished(out);
+    const absences = this.#stopped?.save(out);
+    const lists = [this.#warmUp?.save(out), split, single, absences, unpublished];
+    return lists.map((rows = []) => rows.filter(([group]) => Number(group) >= 0));
+  }
+
+  /** Returns the rows of `#saveUnpublished`. */
+  #loadMoving(saved: unknown, from: SnapshotReader): readonly string[][] {
+    const lists = savedList(saved).map(rowsOf);
+    this.#restoreDetails(this.#loaded.splice(0), lists, from);
+    this.#restoreRows(lists[3] ?? [], from, (known, row) => this.#stopped?.load(known, row));
+    return lists[4] ?? [];
+  }
+
+  /** The script may have changed since the checkpoint, while no member ran the task. */
+  #loadCheckpoint([id, named, , moving, absences]: readonly unknown[], from: SnapshotReader): void {
+    const { ageMs = 0, emptied } = from.takeover ?? {};
+    const [ownId, ownNamed, inline = ""] = this.#events.names;
+    const firing = [...this.#loaded];
+    this.#loadMoving(moving, from);
+    this.#restoreRows(rowsOf(absences), from, (known, row) =>
+      this.#stopped?.partitions?.load(known, row, ageMs),
+    );
+    for (const known of firing) {
+      if (emptied?.size) this.#warmUp?.begin(known, emptied);
+      if (id === ownId && named === ownNamed) continue;
+      known.outdatedId = undefined;
+      known.isTakenOver = false;
+      this.#markRenamed(known, [savedText(named), inline]);
+    }
   }
 
   /** Each row begins with the number of its group. */
@@ -382,7 +421,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   /** Returns `undefined` if the group must be initialized with `open` first. */
   get(group: Group): AlertGroup | undefined {
     const known = this.#states.get(group);
-    return known === UNCHECKED || this.#unopened?.has(group) ? undefined : known;
+    const isUnchecked = known === UNCHECKED || known === TAKEN_OVER;
+    return isUnchecked || this.#unopened?.has(group) ? undefined : known;
   }
 
   /** Returns the node's groups that have these tags. */
@@ -410,7 +450,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (restored !== undefined) return restored;
     const state = this.#events.stateOf(group, name, series);
     if (state !== undefined && state.level !== OK) {
+      if (this.#states.get(group) === TAKEN_OVER) return this.#replayUpTo(group, state);
       const known = this.#resume(group, state);
+      known.hasStaleCount = this.followsTicks;
       this.#warmUp?.beginIfMoved(known, state, at.ms);
       this.#events.adopt(state);
       return known;
@@ -430,6 +472,15 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       return this.#states.set(group, FRESH);
     const known = this.begin(group);
     if (state !== undefined) this.#inhibiting?.resumed(known, state);
+    return known;
+  }
+
+  /** The alert has fired after the checkpoint. The replay gets there by itself. */
+  #replayUpTo(group: Group, state: EventState): AlertGroup {
+    const known = this.begin(group);
+    known.id = state.id;
+    this.#inhibiting?.resumed(known, state);
+    this.#events.compareWithTopic(known, state.id);
     return known;
   }
 
@@ -519,7 +570,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   load(saved: unknown, group: Group, from?: SnapshotReader): AlertGroup {
     this.#register(group);
     if (from?.isMove) this.delete(group);
-    if (saved === 0) return UNCHECKED;
+    const isExact = from?.takeover?.emptied.size === 0 && !this.followsTicks;
+    if (saved === 0) return isExact && this.#events.sharesLevel ? TAKEN_OVER : UNCHECKED;
     this.#unopened?.add(group);
     const parts = savedList(saved);
     const [id, numbers, delay] = savedTuple(parts, parts.length === 3 ? 3 : 2);
@@ -539,8 +591,13 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     if (from?.isMove !== true) this.#inhibiting?.loaded(known, alertId);
     const state = alertId === "" ? undefined : this.#events.savedState(alertId);
     if (state !== undefined) this.#inhibiting?.resumed(known, state);
-    if (state !== undefined && isLater(state, known)) {
+    const isBehind = state !== undefined && isLater(state, known);
+    if (from?.takeover !== undefined && !(isBehind && this.followsTicks)) {
+      // A replay repeats what has happened since the checkpoint, except for ticks.
+      if (state !== undefined || known.id !== "") this.#events.compareWithTopic(known, alertId);
+    } else if (isBehind) {
       known.resumeFrom(state);
+      known.hasStaleCount = this.followsTicks;
       known.id = state.id;
       known.publishedLevel = undefined;
       known.delay = undefined;
@@ -548,8 +605,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       // Points that were written again after the snapshot may have raised an older event.
       if (state.level !== (known.publishedLevel ?? known.level)) known.publishedLevel = state.level;
     } else if (state === undefined && known.level !== OK && this.#events.isStateLost(alertId)) {
-      // The next point raises an event, whether the alert still fires or has resolved.
-      known.publishedLevel = known.level === INFO ? WARNING : INFO;
+      known.resend();
     }
     // A flapping group raises no events, so its alert keeps the level stored in the topics.
     this.#inhibiting?.follow(known, (known.isFlapping ? state?.level : undefined) ?? known.level);
@@ -633,6 +689,9 @@ function markUnpublished(known: AlertGroup): void {
   known.isOverruled = true;
 }
 
+const rowsOf = (saved: unknown): string[][] =>
+  savedList(saved).map((row) => savedList(row).map(savedText));
+
 function isShared(known: AlertGroup): boolean {
-  return known === FRESH || known === UNCHECKED;
+  return known === FRESH || known === UNCHECKED || known === TAKEN_OVER;
 }

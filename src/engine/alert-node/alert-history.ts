@@ -7,7 +7,7 @@
  */
 
 import { dataTimeOf, type EventState, startOf } from "#alert/events/event.ts";
-import { type Level, OK } from "#alert/level.ts";
+import { INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
@@ -78,6 +78,10 @@ export class AlertGroup implements Timeline {
   isOverruled = false;
   /** True while the level comes from a topic, and this member's data has not confirmed it. */
   isInherited = false;
+  /** True until the level from a Kafka partition's checkpoint or replay is compared with the topic. */
+  isTakenOver = false;
+  /** True until the first result after a `stats` node's checkpoint, if the topic was further. */
+  hasStaleCount = false;
   /** The level that the group had before it inherited the cluster's. */
   ownLevel: Level | undefined;
   /** The series of the last level change, and how many changes in a row came from another one. */
@@ -176,6 +180,11 @@ export class AlertGroup implements Timeline {
     this.lastNs = ns;
     this.firstMs = ms;
     this.firstNs = ns;
+  }
+
+  /** Makes the next evaluation raise an event, whether the alert still fires or has resolved. */
+  resend(): void {
+    this.publishedLevel = this.level === INFO ? WARNING : INFO;
   }
 
   /** Records that this member's own data has the current level. */

@@ -32,7 +32,7 @@ interface ClusterLevelDeps {
   readonly absent: AbsentSeries | undefined;
   readonly warmUp: WarmUp | undefined;
   readonly sources: SourceTimes | undefined;
-  readonly context: Pick<NodeContext, "services" | "task">;
+  readonly context: Pick<NodeContext, "kafka" | "services" | "task">;
 }
 
 export class ClusterLevel implements ReplicatedAlerts {
@@ -53,16 +53,11 @@ export class ClusterLevel implements ReplicatedAlerts {
 
   get hasOutdatedAlerts(): boolean {
     const { groups, topics } = this.#deps;
-    if (!this.#sharesLevel) return false;
+    if (!this.#deps.events.sharesLevel) return false;
     const isResolved = ({ id, name = "", tags = {} }: EventState): boolean =>
       topics.openIn(topics.shown, id) === undefined ||
       this.view({ topic: topics.followed, id, name, tags })?.level === OK;
     return groups.hasMoved || topics.open().own.some(isResolved);
-  }
-
-  /** False if the topic is not meant to have the node's level. */
-  get #sharesLevel(): boolean {
-    return this.#deps.options.flapping === undefined && this.#deps.topics.takeRecoveries();
   }
 
   hasTopic(topic: string): boolean {
@@ -79,7 +74,7 @@ export class ClusterLevel implements ReplicatedAlerts {
 
   stateChanged(key: AlertKey, state: EventState): void {
     const { absent, context, groups, topics } = this.#deps;
-    if (key.topic !== topics.followed || !this.#sharesLevel) return;
+    if (key.topic !== topics.followed || !this.#deps.events.sharesLevel) return;
     const group = this.#find(key);
     const current = group && groups.get(group);
     if (group === undefined || current === undefined) {
@@ -113,6 +108,7 @@ export class ClusterLevel implements ReplicatedAlerts {
 
   /** Takes over the cluster's level. Call it before an evaluation if `outdatedId` is set. */
   follow(known: AlertGroup, name: string, series: Series, at: Time): void {
+    if (known.isTakenOver && !this.#endTakeover(known, name, series)) return;
     const { events, topics } = this.#deps;
     const { group, isOverruled, outdatedId: id } = known;
     if (known.heldEvents > 0) return;
@@ -128,6 +124,26 @@ export class ClusterLevel implements ReplicatedAlerts {
     if (state !== undefined && !isOverruled && known.level === OK)
       this.#deps.warmUp?.beginIfMoved(known, state, at.ms);
     known.follow(state, isOverruled);
+  }
+
+  /** Returns true if the group has to continue from the topic's level. */
+  #endTakeover(known: AlertGroup, name: string, series: Series): boolean {
+    const { context, events, topics } = this.#deps;
+    if (context.kafka?.isRepeated) return false;
+    known.isTakenOver = false;
+    known.outdatedId = undefined;
+    // Partitions are replayed one after another, which gives a shared group levels that it never had.
+    if (context.kafka?.isShared(known.group) || known.publishedLevel !== undefined) return false;
+    const id = events.idIn(known.group, series.tags(), name);
+    const state = topics.followedState(id);
+    if (state !== undefined && dataTimeOf(state).ms >= known.lastMs) {
+      known.outdatedId = id;
+      known.isOverruled = true;
+      return true;
+    }
+    // Receivers may have the event that the topic lacks, so a recovery must be sent too.
+    if (known.level !== (state?.level ?? OK)) known.resend();
+    return false;
   }
 
   /** True if this member merely lags, and will get to the point that has caused a state. */

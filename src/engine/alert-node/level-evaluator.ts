@@ -45,6 +45,7 @@ function savedFilter({ lambda, state }: PointFilter, all: readonly PointFilter[]
   if (state === undefined) return NOTHING_SAVED;
   return {
     loadsAllParts: true,
+    needsReread: lambda.isStateful,
     save: () => (lambda.isStateful ? saveLambda(lambda, state) : null),
     load: (saved) =>
       loadLambdas(

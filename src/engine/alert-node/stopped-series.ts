@@ -11,6 +11,7 @@
  * Its points count in whichever partition of the cluster they arrive.
  */
 
+import type { CarriedAbsence, PartitionAbsences } from "../kafka/partition-absences.ts";
 import type { NodeContext } from "../node.ts";
 import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { AlertGroup } from "./alert-history.ts";
@@ -66,6 +67,8 @@ interface Source {
   uncheckedMs: number;
   /** The timestamp of the last point on this member. */
   lastMs: number | undefined;
+  /** When a source with `arrival` was last checked, by the arrival clock. */
+  checkedMs: number;
 }
 
 /** The group has had data since the last check. */
@@ -91,6 +94,8 @@ export function arrivalClock({ services, taskMaster }: NodeContext): ArrivalCloc
 }
 
 export class StoppedSeries {
+  /** Set if the task reads from Kafka. */
+  partitions: PartitionAbsences | undefined;
   readonly #afterMs: number;
   readonly #clock: ArrivalClock;
   readonly #comparesHosts: boolean;
@@ -102,7 +107,12 @@ export class StoppedSeries {
     this.#comparesHosts = comparesHosts;
   }
 
+  get timing(): { readonly afterMs: number; readonly stepMs: number } {
+    return { afterMs: this.#afterMs, stepMs: this.#afterMs / CHECKS };
+  }
+
   track(known: AlertGroup): Source {
+    this.partitions?.release(known);
     const name = this.#sourceOf(known);
     let source = this.#sources.get(name);
     if (source === undefined) {
@@ -115,6 +125,7 @@ export class StoppedSeries {
         arrival: isShared ? new Progress(stepMs / 2, this.#afterMs) : undefined,
         uncheckedMs: 0,
         lastMs: undefined,
+        checkedMs: this.#clock.nowMs(0),
       };
       this.#sources.set(name, source);
     }
@@ -123,6 +134,7 @@ export class StoppedSeries {
   }
 
   forget(known: AlertGroup): void {
+    this.partitions?.release(known);
     const name = this.#sourceOf(known);
     const groups = this.#sources.get(name)?.absences;
     if (groups?.delete(known) && groups.size === 0) this.#sources.delete(name);
@@ -163,7 +175,45 @@ export class StoppedSeries {
     this.track(known).absences.set(known, { dataMs: Number(dataMs), arrivalMs: Number(arrivalMs) });
   }
 
+  /** True if the group's source is not one host. */
+  isShared(known: AlertGroup): boolean {
+    return this.#sources.get(this.#sourceOf(known))?.arrival !== undefined;
+  }
+
+  /** Returns `undefined` if the group is not tracked. */
+  absenceOf(known: AlertGroup): CarriedAbsence | undefined {
+    const source = this.#sources.get(this.#sourceOf(known));
+    const absence = source?.absences.get(known);
+    if (source === undefined || absence === undefined) return undefined;
+    const checkedMs = absence === SEEN ? this.#clock.nowMs(0) : source.checkedMs;
+    const absentMs = Math.min(absence.dataMs, absence.arrivalMs);
+    return this.partitions?.get(known) ?? { absentMs, checkedMs };
+  }
+
+  /** The groups of the sources that are not one host. */
+  *sharedAbsences(): Generator<readonly [AlertGroup, CarriedAbsence]> {
+    for (const name of [NO_HOST, ALL_HOSTS])
+      for (const known of this.#sources.get(name)?.absences.keys() ?? [])
+        yield [known, this.absenceOf(known) as CarriedAbsence];
+  }
+
   #advance(source: Source, ms: number, known?: AlertGroup): readonly AlertGroup[] {
+    const partitions = source.arrival && this.partitions;
+    if (partitions === undefined) return this.#check(source, ms, known);
+    if (partitions.isReplaying) return NONE;
+    const missing = this.#check(source, ms, known, partitions);
+    const carried = partitions.advance();
+    if (carried === undefined) return missing;
+    for (const one of carried) this.load(one, [String(this.#afterMs), String(this.#afterMs)]);
+    return [...missing, ...carried];
+  }
+
+  #check(
+    source: Source,
+    ms: number,
+    known?: AlertGroup,
+    partitions?: PartitionAbsences,
+  ): readonly AlertGroup[] {
     const { absences, data, arrival } = source;
     if (!data.hasBegun) arrival?.step(this.#clock.nowMs(ms));
     const stepMs = data.step(ms);
@@ -176,14 +226,20 @@ export class StoppedSeries {
     source.uncheckedMs = 0;
     const missing: AlertGroup[] = [];
     for (const [other, before] of absences) {
-      if (other === known) continue;
+      if (other === known || partitions?.get(other) !== undefined) continue;
+      if (partitions?.isHeld(other)) {
+        partitions.carry(other, this.absenceOf(other) as CarriedAbsence);
+        continue;
+      }
       const absence =
         before === SEEN
           ? JUST_SEEN
           : { dataMs: before.dataMs + dataMs, arrivalMs: before.arrivalMs + arrivalMs };
       absences.set(other, absence);
       if (Math.min(absence.dataMs, absence.arrivalMs) >= this.#afterMs) missing.push(other);
+      else if (absence !== JUST_SEEN) partitions?.recordWait(other);
     }
+    if (partitions !== undefined) source.checkedMs = this.#clock.nowMs(ms);
     return missing;
   }
 

@@ -30,6 +30,10 @@ export class GroupCounts {
     });
   }
 
+  get size(): number {
+    return this.#counts.size;
+  }
+
   add(group: Group, points: number): void {
     let count = this.#state.get(group);
     if (count === undefined) {

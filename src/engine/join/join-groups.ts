@@ -245,6 +245,8 @@ export class JoinGroups implements GroupKeeper {
     let joinGroup = this.#groups.get(key);
     if (joinGroup === undefined) {
       const out = this.#outputs.find(group.name, group.dimensions, group.tagValues);
+      // A checkpoint must have the waiting points of a group that has had no output yet.
+      this.#context.kafka?.stamp(out);
       joinGroup = {
         out,
         scope: this.#scopeOf(group),

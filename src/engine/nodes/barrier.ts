@@ -125,10 +125,6 @@ class Barrier extends ForwardingNode {
     this.#dropping = false;
   }
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    this.passTime(group, ms, ns);
-  }
-
   override barrier(group: Group, ms: number, ns: number): void {
     if (!this.#accepts(group, ms, ns, false)) return;
     this.out.barrier(group, ms, ns);
@@ -181,7 +177,9 @@ class Barrier extends ForwardingNode {
 
   #arm(group: Group, watch: Watch, delayMs: number): void {
     watch.dueMs = this.#context.services.clock.monoMs() + delayMs;
-    watch.cancel = this.#context.after(delayMs, () => this.#due(group));
+    const { kafka } = this.#context;
+    const due = (): void => this.#due(group);
+    watch.cancel = this.#context.after(delayMs, kafka ? () => kafka.within(group.part, due) : due);
   }
 
   /** Monotonic times are saved relative to the current time. */

@@ -79,6 +79,7 @@ class GroupBy extends ForwardingNode {
     this.#held = context.buffered;
     context.gauge("working_cardinality", () => this.#collected.size);
     context.saved({
+      needsReread: context.input === "batch",
       save: (out) => this.#save(out),
       load: (saved, from) => this.#load(saved, from),
     });
@@ -124,10 +125,6 @@ class GroupBy extends ForwardingNode {
   override barrier(group: Group, ms: number, ns: number): void {
     this.#flush();
     this.out.barrier(group, ms, ns);
-  }
-
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    if (this.feedsMerge) this.passTime(group && this.#grouping.containing(group), ms, ns);
   }
 
   endResult(ms: number, ns: number): void {

@@ -11,6 +11,7 @@ import type { GroupState } from "../groups/group-state.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import {
+  type SavedPart,
   type SnapshotReader,
   type SnapshotWriter,
   savedList,
@@ -59,22 +60,20 @@ class HttpOut extends ForwardingNode {
   constructor(endpoint: string, context: NodeContext) {
     super(context.out);
     this.#latest = context.groupState();
-    context.saved({
-      save: (out) => [...this.#all].map((latest) => saveLatest(latest, out)),
+    const part: SavedPart = {
+      save: (out) =>
+        [...this.#all].flatMap((one) => (out.group(one.group) < 0 ? [] : [saveLatest(one, out)])),
       load: (saved, from) => {
         for (const latest of savedList(saved)) this.#load(latest, from);
       },
-    });
+    };
+    context.saved({ ...part, moving: part });
     context.endpoint(endpoint, () => this.#result());
   }
 
   override point(group: Group, point: Point): void {
     (this.#latest.get(group) ?? this.#open(group)).point = point;
     this.out.point(group, point);
-  }
-
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    this.passTime(group, ms, ns);
   }
 
   override beginBatch(group: Group, begin: BatchBegin): void {
@@ -114,8 +113,10 @@ class HttpOut extends ForwardingNode {
   }
 
   #load(saved: unknown, from: SnapshotReader): void {
-    const [group, name, point, points] = savedTuple(saved, 4);
-    const latest = this.#open(from.group(group));
+    const [number, name, point, points] = savedTuple(saved, 4);
+    const group = from.findGroup(number);
+    if (group === undefined) return;
+    const latest = this.#latest.get(group) ?? this.#open(group);
     latest.name = savedText(name);
     if (point !== null) latest.point = from.point(point);
     if (points === null) return;

@@ -152,10 +152,6 @@ class Sideload extends ForwardingNode {
     this.out.batchPoint(group, this.#apply(point, this.#load(point.series)));
   }
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    this.passTime(group && this.#changesGroup(group) ? undefined : group, ms, ns);
-  }
-
   endResult(ms: number, ns: number): void {
     this.out.endResult?.(ms, ns);
   }
@@ -235,12 +231,9 @@ class Sideload extends ForwardingNode {
   /**
    * Returns the output group, which differs from the input group if a `groupBy` tag has changed.
    */
-  #changesGroup({ dimensions }: Group): boolean {
-    return dimensions.tagNames.some((name) => this.#options.tags.has(name));
-  }
-
   #groupOf(group: Group, { series }: Point): Group {
-    if (!this.#changesGroup(group)) return group;
+    const { tagNames } = group.dimensions;
+    if (!tagNames.some((name) => this.#options.tags.has(name))) return group;
     const known = this.#regrouped.get(series);
     if (known?.from === group && !known.to.isOver) return known.to;
     const to = this.#groups.ofSeries(series, group.dimensions);

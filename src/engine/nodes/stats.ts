@@ -19,6 +19,7 @@ import { argument, Calls, timerMs } from "../calls.ts";
 import type { Count, GroupCounts } from "../groups/group-counts.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { groupSeries } from "../groups/series-edit.ts";
+import { PartitionTicks } from "../kafka/partition-ticks.ts";
 import { DEADMAN_LATE_MS_MIN, DEADMAN_SKIPS_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag } from "../properties.ts";
@@ -64,6 +65,7 @@ export const stats = defineNode<Options>({
     context.saved({ save: () => ticker.save(), load: (saved) => ticker.load(saved) });
     // Saved as a separate part, which older releases ignore.
     context.saved({ save: () => ticker.saveTotal(), load: (saved) => ticker.loadTotal(saved) });
+    ticker.followPartitions();
     return NOWHERE;
   },
 });
@@ -82,6 +84,7 @@ class Stats {
   readonly #series: GroupState<Series>;
   readonly #ungrouped: Group;
   readonly #answered: AnsweredCounts | undefined;
+  #partitions: PartitionTicks | undefined;
   /**
    * The total count at the last tick. If `undefined`, the total is emitted only while no group is
    * known.
@@ -106,6 +109,13 @@ class Stats {
     const isQueried = options.ungroupedThreshold !== undefined && context.task.type === "batch";
     if (isQueried && context.services.holdsDeadman) this.#answered = new AnsweredCounts(context);
     this.#ungrouped = context.groupTable().find(NAME, NO_DIMENSIONS, []);
+  }
+
+  /** Call it after the node's own parts are registered, whose positions snapshots rely on. */
+  followPartitions(): void {
+    const { kafka } = this.#context;
+    const intervalMs = timerMs(this.#options.interval);
+    this.#partitions = kafka && new PartitionTicks(this.#context, kafka, intervalMs);
   }
 
   /**
@@ -148,7 +158,9 @@ class Stats {
     const waitMs = timerMs(timeDifference(next.ms, next.ns, now.ms, now.ns));
     // Align again after a restart, so that all members tick at the same times and raise identical
     // events.
-    this.#wait(waitMs, restored === undefined ? now : restored.from);
+    const from = restored === undefined ? now : restored.from;
+    // The counts of a Kafka partition may already have had a tick at that time.
+    this.#wait(waitMs, this.#partitions === undefined ? from : undefined);
   }
 
   /** Waits for the first tick. Its points get the given time, or else the current time. */
@@ -184,7 +196,7 @@ class Stats {
       // An earlier tick has counted the agents' points of this interval, so they would look silent.
       if (hasPiledUp && wasOvertaken && this.#options.ungroupedThreshold !== undefined) return;
       this.#skipped = this.#shouldSkip(dueMs) ? this.#skipped + 1 : 0;
-      if (this.#skipped === 0) this.#emitCounts(now);
+      if (this.#skipped === 0) this.#emitCounts(now, dueMs);
     });
   }
 
@@ -205,13 +217,26 @@ class Stats {
     return (wasLate || this.#wasLate) && this.#skipped < DEADMAN_SKIPS_MAX;
   }
 
-  #emitCounts(now: Time): void {
+  #emitCounts(now: Time, dueMs: number): void {
     const { align, interval } = this.#options;
     const time = align ? roundTime(now.ms, now.ns, interval) : now;
+    if (this.#partitions !== undefined) {
+      this.#partitions.tick({
+        dueMs,
+        wantsTotal: this.#lastTotal !== undefined,
+        send: ({ group, points }) => this.#send(group, points, time),
+        sendUngrouped: () => this.#sendUngrouped([...this.#watched.counts()], time),
+      });
+      return;
+    }
     const seen = [...this.#watched.counts()];
     const counts = this.#answered === undefined ? seen : this.#answered.correct(seen);
     if (counts === undefined) return;
     for (const { group, points } of counts) this.#send(group, points, time);
+    this.#sendUngrouped(counts, time);
+  }
+
+  #sendUngrouped(counts: readonly Count[], time: Time): void {
     if (counts.length === 0) {
       this.#send(this.#ungrouped, 0, time);
       if (this.#options.ungroupedThreshold !== undefined) this.#lastTotal = 0;

@@ -64,6 +64,8 @@ interface Timed {
   readonly ms: number;
   readonly ns: number;
   readonly group: Group;
+  /** The Kafka partition that the message came from. A loaded message has its group's. */
+  part?: number;
 }
 
 type Message =
@@ -161,6 +163,11 @@ class Union {
       throw new Error("too many messages held for the union");
     this.#budget.add(sizeOf(message));
     this.#context.touch(message.group);
+    const { kafka } = this.#context;
+    if (kafka !== undefined) {
+      kafka.stamp(message.group);
+      message.part = kafka.part;
+    }
     source.waiting.push(message);
     while (this.#emitReady());
   }
@@ -173,8 +180,6 @@ class Union {
     source.lastMs = ms;
     source.lastNs = ns;
     while (this.#emitReady());
-    const reached = this.#out.feedsMerge ? this.#watermark() : undefined;
-    if (reached !== undefined) this.#out.progress?.(undefined, reached.ms, reached.ns);
   }
 
   /** Messages with a wrong time would block their input, so they are emitted out of order. */
@@ -273,8 +278,15 @@ class Union {
     return emitted;
   }
 
-  /** A buffered message must not revive a group that has expired in the meantime. */
+  /** Another Kafka partition's point can release a message. */
   #send(message: Message): void {
+    const { kafka } = this.#context;
+    if (kafka === undefined) this.#forward(message);
+    else kafka.within(message.part ?? message.group.part, () => this.#forward(message));
+  }
+
+  /** A buffered message must not revive a group that has expired in the meantime. */
+  #forward(message: Message): void {
     const { kind, ms, ns, group } = message;
     const out = this.#out;
     if (group.isOver) return;
@@ -387,10 +399,9 @@ class Input implements NodeInput {
     });
   }
 
-  readonly feedsMerge = true;
   readonly wantsProgress = true;
 
-  progress(_group: Group | undefined, ms: number, ns: number): void {
+  progress(_group: Group, ms: number, ns: number): void {
     this.#union.reach(this.#source, ms, ns);
   }
 

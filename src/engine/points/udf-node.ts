@@ -115,6 +115,7 @@ class Udf extends BatchCollectingNode {
     this.#dropped = context.counter("points_dropped");
     context.gauge("bytes_waiting", () => this.#udf?.waiting ?? 0);
     context.saved({
+      needsReread: true,
       save: () => {
         this.#requestState();
         return Buffer.from(this.#state).toString("base64");

@@ -14,12 +14,12 @@ export function engineAlerts(alerts: AlertPort, engine: EngineParts, isReplay: b
   return {
     publish: (event, scope, behind) => {
       const task = engine.master().get(event.taskName);
-      const isDivided = task !== undefined && engine.master().isPartitioned(task);
-      const raised = isDivided
-        ? { ...event, isDivided, part: engine.writes().pushed?.part }
-        : event;
-      if (engine.writes().pushed?.isRepeated === true) {
-        alerts.repeated?.(raised, scope);
+      const isDivided = task?.pipeline.kafka !== undefined;
+      const { kafka } = engine.master();
+      const raised = isDivided ? { ...event, isDivided, part: kafka.part || undefined } : event;
+      if (kafka.isRepeated) {
+        // After a checkpoint, a local topic that lacks the event must get it with the next point.
+        alerts.repeated?.(raised, kafka.get(kafka.part)?.hasCheckpoint ? "cluster" : scope);
         return;
       }
       engine.writes().events++;

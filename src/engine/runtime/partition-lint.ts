@@ -1,9 +1,8 @@
 /**
  * Warns about nodes that do not work well with a source that is partitioned among members.
  *
- * Each member sees only its own partitions, and rereads some history when it takes one over. A
- * stateful node must therefore group by the partitioning tags, depend only on that much history,
- * and give the same results wherever reading starts.
+ * Each member sees only its own partitions, and a takeover moves the state of their groups. A
+ * stateful node must therefore group by the partitioning tags, and keep its state in its groups.
  */
 
 import { alternativesOf } from "#model/sender.ts";
@@ -56,8 +55,10 @@ export function partitionWarnings(
     if (method !== "groupBy" && node.parents.some((parent) => spanning.has(parent))) {
       spanning.add(node);
     }
-    const endless = endlessOf(node);
-    if (endless !== undefined) advice.push(`${node.name} ${endless}`);
+    if (hasUngroupedState(node))
+      advice.push(
+        `${node.name} keeps one state for all groups, and loses it when a partition moves`,
+      );
     if (STATELESS.has(method) || spanning.has(node) || dimensions === "*") continue;
     const missing = tags.filter((tag) => !dimensions.includes(tag));
     if (missing.length === 0) continue;
@@ -66,6 +67,28 @@ export function partitionWarnings(
     advice.push(`${node.name} does not group by ${by}: each member sees a part of its groups`);
   }
   return advice;
+}
+
+/** Like `partitionWarnings`, for the nodes whose results depend on the order between partitions. */
+export function orderWarnings(
+  nodes: readonly NodeDefinition[],
+  {
+    tags,
+    hasSeveralTopics,
+  }: { readonly tags: readonly string[]; readonly hasSeveralTopics: boolean },
+): readonly string[] {
+  const isDelayed = (node: NodeDefinition): boolean =>
+    !STATELESS.has(node.type.method) || node.parents.some(isDelayed);
+  return nodes.flatMap((node) => {
+    const { method } = node.type;
+    if (method === "union" && node.parents.some(isDelayed))
+      return `${node.name} can change the order of a host's points while a partition catches up`;
+    if ((method === "union" || method === "join") && hasSeveralTopics)
+      return `${node.name} needs its inputs in one topic, because other members may read the others`;
+    const inhibits = method === "alert" ? new Calls(node.calls).all("inhibit") : [];
+    const missing = tags.filter((tag) => inhibits.some((args) => !strings(args).includes(tag, 1)));
+    return missing.length === 0 ? [] : `${node.name} inhibits only the alerts of its own member`;
+  });
 }
 
 /**
@@ -172,32 +195,11 @@ function dimensionsOf({ type, args, calls: made }: NodeDefinition, above: Dimens
   return readDimensions(new Calls(made).last("groupBy") ?? []);
 }
 
-const AFTER = "after another member has taken over";
-const ENDLESS = `remembers without end, and begins anew ${AFTER}`;
-const COUNTS = `counts points, and begins elsewhere ${AFTER}`;
-
-/**
- * Returns why rereading recent history cannot restore the node's state, or `undefined` if it can.
- */
-function endlessOf({ type, args, calls: made }: NodeDefinition): string | undefined {
-  const calls = new Calls(made);
-  switch (type.method) {
-    case "window":
-      if ((calls.count("periodCount") ?? 0) > 0) return COUNTS;
-      if (calls.flag("align") || Number(calls.duration("every") ?? 0) === 0) return undefined;
-      return `is not aligned, and closes at other times ${AFTER}: add .align()`;
-    case "sample":
-      return args[0]?.kind === "int" ? COUNTS : undefined;
-    case "stateDuration":
-    case "stateCount":
-    case "cumulativeSum":
-      return ENDLESS;
-    default: {
-      const values = [...args, ...made.flatMap((call) => call.args)];
-      const isEndless = type.goType === "*pipeline.UDFNode" || calls.last("flapping") !== undefined;
-      return isEndless || values.some(remembers) ? ENDLESS : undefined;
-    }
-  }
+/** Other nodes keep the state of a lambda for each group. */
+function hasUngroupedState({ type, calls }: NodeDefinition): boolean {
+  if (type.goType === "*pipeline.UDFNode") return true;
+  const hasOneState = type.method === "alert" || type.method === "from";
+  return hasOneState && calls.some(({ args }) => args.some(remembers));
 }
 
 const STATEFUL: ReadonlySet<string> = new Set(statefulFunctions.map(({ name }) => name));

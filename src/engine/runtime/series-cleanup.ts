@@ -2,7 +2,6 @@
 
 import type { SeriesTable } from "#model/series-table.ts";
 import { type Evictions, IdleGroups } from "../groups/idle-groups.ts";
-import type { PartitionSeries } from "../groups/partition-series.ts";
 import { SeriesRenewal } from "../groups/series-renewal.ts";
 import { EVICTION_REPORTED_MS, EXPIRED_SERIES_MIN } from "../limits.ts";
 import type { EngineServices } from "../ports.ts";
@@ -12,7 +11,6 @@ import type { TaskMasterOptions } from "./task-master.ts";
 interface SeriesCleanupDeps {
   readonly services: Pick<EngineServices, "clock" | "log">;
   readonly table: SeriesTable;
-  readonly parts: PartitionSeries;
   tasks(): Iterable<Task>;
 }
 
@@ -38,7 +36,7 @@ export class SeriesCleanup {
       lostState: ({ definition }, groups) => this.#reportEviction(definition.id, groups),
       swept: (kept) => {
         this.keptGroups = kept;
-        if (renewal.isDue(isMemoryShort())) this.#renewSeries();
+        if (renewal.isDue(isMemoryShort())) this.#deps.table.restart();
       },
     });
   }
@@ -55,7 +53,7 @@ export class SeriesCleanup {
     this.#expired += groups;
     if (this.#expired < EXPIRED_SERIES_MIN || this.#expired * 2 < this.#deps.table.keys) return;
     this.#expired = 0;
-    this.#renewSeries();
+    this.#deps.table.restart();
   }
 
   /** The recent evictions under memory pressure, or `undefined` if there were none. */
@@ -69,10 +67,5 @@ export class SeriesCleanup {
     const total = groups + (this.evictions()?.groups ?? 0);
     this.#evictions = { task, groups: total, lastMs: clock.monoMs() };
     log.warn("memory is low: evicted the state of idle groups", { task, groups });
-  }
-
-  #renewSeries(): void {
-    this.#deps.table.restart();
-    this.#deps.parts.clear();
   }
 }

@@ -8,18 +8,22 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import type { Dbrp } from "#model/dbrp.ts";
+import type { Group } from "#model/group.ts";
 import type { ParsedPoints } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
 import type { ScriptResult, TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { Inhibitors } from "../alert-node/inhibitors.ts";
 import { PointFilters } from "../filters/point-filters.ts";
+import { OwnedPartitions } from "../kafka/owned-partitions.ts";
+import { deleteGroups } from "../kafka/partition-groups.ts";
 import { LOOPBACK_POINTS_MAX, REPLACEMENT_POINTS_MAX } from "../limits.ts";
 import type { AnyNodeSpec } from "../node.ts";
 import type { NodeError } from "../node-error.ts";
 import { CostMeter } from "../overload/cost-meter.ts";
 import type { EngineServices, RunningTask, StartOutcome, TaskDefinition } from "../ports.ts";
 import type { PeerState, PointGate, Proposal, TaskObserver } from "../replication/ports.ts";
+import type { TaskSnapshot } from "../snapshots/snapshot.ts";
 import { SnapshotKeeper } from "../snapshots/snapshot-keeper.ts";
 import { StoppedQueues } from "../snapshots/stopped-queues.ts";
 import type { Snapshots } from "../snapshots/task-state.ts";
@@ -52,8 +56,8 @@ export interface TaskMasterOptions {
   /** The interval between task snapshots. If 0 or absent, tasks are saved only when they stop. */
   readonly snapshotIntervalMs?: number;
   /**
-   * Databases fed by a partitioned source. After a restart, their tasks reread history instead of
-   * loading a snapshot.
+   * Databases fed by Kafka. After a restart, their stream tasks get their state from the checkpoints
+   * of partitions instead of a snapshot.
    */
   readonly partitioned?: readonly Dbrp[];
 }
@@ -91,6 +95,7 @@ export class TaskMaster {
   /** Set while a task starts from a peer's state. */
   #adopted: Snapshots | undefined = undefined;
   readonly memories = new TaskMemories();
+  readonly kafka: OwnedPartitions;
   readonly #services: EngineServices;
   readonly #options: TaskMasterOptions;
   readonly inhibitors = new Inhibitors();
@@ -122,6 +127,7 @@ export class TaskMaster {
     this.#events = events;
     this.#services = services;
     this.#options = options;
+    this.kafka = new OwnedPartitions(services.clock);
     this.#filters = new PointFilters(services);
     this.#timer = new MessageTimer(services.clock);
     const intervalMs = options.snapshotIntervalMs ?? 0;
@@ -146,11 +152,13 @@ export class TaskMaster {
       afterBacklog: (run) => events.afterBacklog(run),
       saved: (task) => {
         if (this.#adopted !== undefined) return this.#adopted;
-        if (!this.#isReadAgain(task)) return [this.#keeper.load(task.id)];
+        const saved = this.#keeper.load(task.id);
+        if (!this.#isReadAgain(task, saved)) return [saved];
         this.#keeper.pass(task.id);
         return [];
       },
       isReplicated: () => this.observer !== undefined,
+      kafkaOf: (task) => (this.isPartitioned(task) ? this.kafka : undefined),
       missedInput: (id) => this.observer?.missedInput(id),
       unsettle: (id) => void this.#unsettled.add(id),
       ending: (task) => this.#saveStopped(task),
@@ -199,12 +207,20 @@ export class TaskMaster {
         this.#loads.push({ task, ended: Promise.withResolvers(), start });
       }
       this.observer?.started(task);
+      if (task.pipeline.kafka !== undefined) this.#followPartitions(task);
       // A partitioned source repeats its points, and an observer first asks the other members.
-      if (this.observer === undefined && !this.isPartitioned(task)) task.state.reportCrashGap();
+      if (this.observer === undefined && !task.pipeline.kafka) task.state.reportCrashGap();
       return { kind: "started" };
     } catch (error) {
       return { kind: "refused", error: errorMessage(error) };
     }
+  }
+
+  /** Partitions may have moved while the task was stopped, and their checkpoints have its old script. */
+  #followPartitions(task: Task): void {
+    const isLost = ({ part }: Group): boolean => part !== 0 && this.kafka.get(part) === undefined;
+    task.betweenMessages(() => deleteGroups(task, isLost));
+    task.pipeline.saveSoon();
   }
 
   /** True while `loadSome` has work. No run of points may be pushed until then. */
@@ -464,20 +480,20 @@ export class TaskMaster {
     return this.#loopbackTasks.size > 0;
   }
 
-  /** True if a partitioned source feeds the task. */
-  isPartitioned({ dbrps }: Pick<TaskDefinition, "dbrps">): boolean {
+  /** True if Kafka feeds the task. A batch task only queries a database of the same name. */
+  isPartitioned({ dbrps, type }: Pick<TaskDefinition, "dbrps" | "type">): boolean {
     const { partitioned = [] } = this.#options;
-    return (
-      partitioned.length > 0 && dbrps.some((one) => partitioned.some((fed) => isSame(one, fed)))
-    );
+    if (partitioned.length === 0 || type !== "stream") return false;
+    return dbrps.some((one) => partitioned.some((fed) => isSame(one, fed)));
   }
 
   /**
    * True if the task's snapshot must not be used, because the member now reads other partitions or
    * rereads the same points.
    */
-  #isReadAgain(definition: RunningTask): boolean {
-    return this.isPartitioned(definition) && !this.#started.has(definition.id);
+  #isReadAgain(task: RunningTask, saved: TaskSnapshot | undefined): boolean {
+    const hasRun = this.#started.has(task.id) || this.#started.has(saved?.renamedFrom ?? task.id);
+    return this.isPartitioned(task) && !hasRun;
   }
 
   #writeBack(point: Point): boolean {

@@ -6,26 +6,34 @@
 import type { Dbrp } from "#model/dbrp.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { Calls } from "../calls.ts";
-import { TASK_MEMORY_MIN_MS } from "../limits.ts";
+import { REREAD_FOR_MS_MAX, TASK_MEMORY_MIN_MS } from "../limits.ts";
+import { isDeadman } from "../nodes/deadman.ts";
 import type { RunningTask } from "../ports.ts";
 
 export interface TaskMemory {
   readonly ms: number;
+  /** Like `ms`, with the delays of alerts. A Kafka partition without a checkpoint is reread so far. */
+  readonly rereadMs: number;
   /** How long an idle group may still matter: twice the sum of all durations in the script. */
   readonly graceMs: number;
 }
 
-const LEAST: TaskMemory = { ms: TASK_MEMORY_MIN_MS, graceMs: 0 };
+const LEAST: TaskMemory = { ms: TASK_MEMORY_MIN_MS, rereadMs: TASK_MEMORY_MIN_MS, graceMs: 0 };
 
 export function memoryOf(nodes: readonly NodeDefinition[]): TaskMemory {
   const graceMs = 2 * nodes.reduce((sum, node) => sum + namedMs(node), 0);
-  if (graceMs === 0 && nodes.every((node) => spanOf(node) === 0)) return LEAST;
+  if (graceMs === 0 && nodes.every((node) => spanOf(node) + delayOf(node) === 0)) return LEAST;
   const spans = new Map<NodeDefinition, number>();
   for (const node of nodes) {
     const before = node.parents.map((parent) => spans.get(parent) ?? 0);
     spans.set(node, Math.max(0, ...before) + spanOf(node));
   }
-  return { ms: TASK_MEMORY_MIN_MS + Math.max(0, ...spans.values()), graceMs };
+  const delayed = [...spans].map(([node, ms]) => ms + delayOf(node));
+  return {
+    ms: TASK_MEMORY_MIN_MS + Math.max(0, ...spans.values()),
+    rereadMs: TASK_MEMORY_MIN_MS + Math.max(0, ...delayed),
+    graceMs,
+  };
 }
 
 interface Remembering {
@@ -54,7 +62,10 @@ export class TaskMemories {
     return Math.max(0, ...(this.#counts.get(keyOf(dbrp))?.keys() ?? []));
   }
 
-  #count({ definition: { type, dbrps }, memory: { ms } }: Remembering, change: 1 | -1): void {
+  #count(
+    { definition: { type, dbrps }, memory: { rereadMs: ms } }: Remembering,
+    change: 1 | -1,
+  ): void {
     if (type !== "stream") return;
     for (const dbrp of dbrps) {
       const key = keyOf(dbrp);
@@ -81,6 +92,13 @@ function spanOf({ type, calls }: NodeDefinition): number {
     default:
       return 0;
   }
+}
+
+/** A `deadman` follows the clock, so no reread restores its delay. */
+function delayOf(node: NodeDefinition): number {
+  if (node.type.method !== "alert" || isDeadman(node)) return 0;
+  const ms = Math.max(msOf(node.calls, "for"), msOf(node.calls, "keepFiringFor"));
+  return Math.min(ms, REREAD_FOR_MS_MAX);
 }
 
 /**

@@ -18,7 +18,6 @@ import type { ParsedPoints, PointCursor } from "#model/line-protocol/point-curso
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { SeriesTable } from "#model/series-table.ts";
-import type { PartitionSeries } from "../groups/partition-series.ts";
 import {
   BACKLOG_BYTES_MAX,
   BACKLOG_WRITES_MAX,
@@ -54,7 +53,6 @@ export interface WriteQueueDeps {
   readonly services: EngineServices;
   readonly master: TaskMaster;
   readonly table: SeriesTable;
-  readonly parts: PartitionSeries;
   readonly overload: OverloadRecord;
 }
 
@@ -124,25 +122,18 @@ export class WriteQueue {
   #stepsLeft = 0;
   #working = false;
   #closed = false;
-  readonly #parts: PartitionSeries;
   readonly #overload: OverloadRecord;
   readonly #retriedWrites = new RetriedWrites();
-  /** The write whose points the tasks are processing right now. */
-  pushed: Job["chunk"] | undefined;
   /** Number of queued writes whose parsing has begun. */
   #begun = 0;
   /** Replacements that wait until no write is partly processed. */
   readonly #replacements: (() => void)[] = [];
   readonly #followers: Follower[] = [];
 
-  constructor(
-    { services, master, table, parts, overload }: WriteQueueDeps,
-    limits: WriteQueueLimits,
-  ) {
+  constructor({ services, master, table, overload }: WriteQueueDeps, limits: WriteQueueLimits) {
     this.#services = services;
     this.#master = master;
     this.#table = table;
-    this.#parts = parts;
     this.#overload = overload;
     this.#reader = new LineProtocolReader(table);
     this.#bytesMax = limits.backlogBytesMax ?? BACKLOG_BYTES_MAX;
@@ -328,9 +319,14 @@ export class WriteQueue {
     if (job === undefined) return this.#stepLoopback();
     if (job.points === undefined) return this.#read(job);
     const { points } = job;
-    this.pushed = job.chunk;
+    const { hasLease, isRepeated = false, part = 0 } = job.chunk;
+    if (hasLease?.() === false) {
+      job.fail(new Error("the consumer group may have given the partition to another member"));
+      return this.#reject(job, { kind: "overloaded" });
+    }
+    this.#master.kafka.beginWrite(part, isRepeated);
     job.next = this.#push(points, job.next, job.cursor, job);
-    this.pushed = undefined;
+    this.#master.kafka.endWrite();
     if (job.next < points.length) return true;
     if (this.#master.hasLoopback && job.rounds < LOOPBACK_ROUNDS_AWAITED) {
       job.rounds++;
@@ -421,7 +417,6 @@ export class WriteQueue {
     const { errors, points, lines, recoded, bad, firstBad } = cursor;
     const keepsGood = "open" in chunk || chunk.keepsGood === true;
     if (errors.length > 0 && !keepsGood) return this.#reject(job, { kind: "malformed", errors });
-    if (chunk.part !== undefined) this.#parts.note(points, chunk.part);
     this.futurePoint = findFuturePoint(points, this.#services.clock) ?? this.futurePoint;
     if (this.#canJoin(job)) {
       lane.removeFirst();

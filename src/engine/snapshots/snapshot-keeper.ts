@@ -112,7 +112,9 @@ export class SnapshotKeeper {
       // Finishing it keeps the log consistent, so that the stored segments can be reused.
       if (earlier !== undefined) this.#finish(task, earlier);
       const { clock } = this.#services;
-      const [log, startMs] = [task.state.storedQueues ?? new QueueLog(), clock.monoMs()];
+      // The checkpoints of Kafka partitions take the changes of the queues, so this log lacks them.
+      const stored = task.pipeline.kafka === undefined ? task.state.storedQueues : undefined;
+      const [log, startMs] = [stored ?? new QueueLog(), clock.monoMs()];
       // If taking the snapshot throws, the log is inconsistent.
       task.state.storedQueues = undefined;
       task.state.storedVersion = task.state.emptyVersion;
@@ -218,7 +220,7 @@ export class SnapshotKeeper {
     this.#cancel = this.#services.clock.after(this.#intervalMs, () => {
       this.#arm();
       if (this.#due.length > 0) return;
-      this.#due = [...this.#tasks()].reverse();
+      this.#due = [...this.#tasks()].filter(({ pipeline }) => !pipeline.kafka).reverse();
       this.#saveNext();
     });
   }

@@ -83,7 +83,9 @@ type SavedGroup = readonly [
   name: string,
   dimensions: number,
   tagValues: readonly string[],
-  age?: SavedAge,
+  age?: SavedAge | null,
+  /** See `Group.part`. Only the process that has saved it can use it. */
+  part?: number,
 ];
 export interface SavedNode {
   readonly version: number;
@@ -122,6 +124,8 @@ export interface SavedPart {
   readonly hasLeftovers?: boolean;
   /** Saves and adds only what belongs to the snapshot's groups. See moved-groups.ts. */
   readonly moving?: Pick<SavedPart, "load" | "save">;
+  /** True if the part has state that `moving` cannot divide, and that rereading points restores. */
+  readonly needsReread?: boolean;
   /** Set on the last part of an alert node. That part is restored even if no other state is. */
   readonly alert?: AlertIdentity;
 }
@@ -129,6 +133,8 @@ export interface SavedPart {
 export interface AlertIdentity {
   /** The ID template, the named topic and the inline topic. */
   readonly names: readonly string[];
+  /** Like `SavedPart.moving`, for a Kafka partition. What it saves begins with the names. */
+  readonly checkpoint: Pick<SavedPart, "load" | "save">;
   /**
    * Takes the alerts of the node's predecessor, before any state is loaded. The returned function
    * runs once all nodes have taken theirs, because nodes may swap their inline topics.
@@ -161,6 +167,16 @@ export interface SnapshotSources {
   readonly stateId: string | undefined;
   /** Set if the ages of groups are saved and restored. */
   readonly ticks?: TaskTicks | undefined;
+  /** True if the Kafka partitions of groups are saved and restored. */
+  readonly hasStamps?: boolean;
+}
+
+/** Describes how the checkpoint of a Kafka partition joins a running task. */
+export interface Takeover extends Pick<RestorePlan, "emptied"> {
+  /** The time since the checkpoint was saved, in ms. */
+  readonly ageMs: number;
+  hasGroup(index: number): boolean;
+  onGroup(group: Group): void;
 }
 
 const LOOSE = -1;
@@ -353,12 +369,11 @@ export class SnapshotWriter extends PointWriter {
   #add(group: Group, table: number): number {
     const dimensions = this.#dimensions.numberOf(group.dimensions);
     const { name, tagValues } = group;
-    const { ticks } = this.#sources;
-    this.#rows.push(
-      ticks
-        ? [table, name, dimensions, tagValues, saveAge(group, ticks)]
-        : [table, name, dimensions, tagValues],
-    );
+    const { hasStamps, ticks } = this.#sources;
+    const age = ticks ? saveAge(group, ticks) : null;
+    if (hasStamps) this.#rows.push([table, name, dimensions, tagValues, age, group.part]);
+    else if (age) this.#rows.push([table, name, dimensions, tagValues, age]);
+    else this.#rows.push([table, name, dimensions, tagValues]);
     this.#isSaved.push(false);
     return this.#groups.numberOf(group);
   }
@@ -384,6 +399,7 @@ export class SnapshotWriter extends PointWriter {
 export class SnapshotReader extends PointReader {
   /** True if the groups join a running task. */
   readonly isMove: boolean;
+  readonly takeover: Takeover | undefined;
   readonly #saved: TaskSnapshot;
   readonly #sources: SnapshotSources;
   /** `null` stands for a group that is not restored. */
@@ -400,7 +416,7 @@ export class SnapshotReader extends PointReader {
     saved: TaskSnapshot,
     sources: SnapshotSources,
     queues: QueueReader,
-    scope: "all" | "new groups" | GroupTest = "all",
+    scope: "all" | "new groups" | GroupTest | Takeover = "all",
   ) {
     super(saved);
     const { loose, tables } = sources;
@@ -409,8 +425,10 @@ export class SnapshotReader extends PointReader {
         ? undefined
         : new Set([...loose, ...tables.flatMap((table) => [...table.groups()])]);
     this.#saved = saved;
-    this.isMove = typeof scope === "function";
-    if (typeof scope === "function") {
+    this.isMove = typeof scope !== "string";
+    this.takeover = typeof scope === "object" ? scope : undefined;
+    if (typeof scope === "object") this.#isKept = scope.hasGroup;
+    else if (typeof scope === "function") {
       this.#isKept = (index) => {
         const [, , at, tagValues] = itemAt(saved.groups, index, "group");
         return scope({ dimensions: itemAt(this.#dimensions, at, "dimensions"), tagValues });
@@ -478,10 +496,13 @@ export class SnapshotReader extends PointReader {
 
   #restoreGroup(index: number, table: GroupTable | undefined): Group | undefined {
     if (this.#isKept?.(index) === false) return undefined;
-    const [, name, at, tagValues, age] = itemAt(this.#saved.groups, index, "group");
+    const [, name, at, tagValues, age, part = 0] = itemAt(this.#saved.groups, index, "group");
     const group = table?.find(name, itemAt(this.#dimensions, at, "dimensions"), tagValues);
-    const { ticks } = this.#sources;
-    if (group && age && ticks) restoreAge(group, age, ticks);
+    if (group === undefined) return undefined;
+    const { hasStamps, ticks } = this.#sources;
+    if (age && ticks) restoreAge(group, age, ticks);
+    if (hasStamps) group.part = part;
+    this.takeover?.onGroup(group);
     return group;
   }
 

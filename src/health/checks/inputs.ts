@@ -1,6 +1,6 @@
 /** The health check for data sources that are failing or lagging. */
 
-import { WARNING } from "#alert/level.ts";
+import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { IngressCount } from "#engine/ports.ts";
 import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
@@ -9,7 +9,8 @@ export const brokenInputs: HealthCheck = {
   alerts: [
     {
       id: "input:NAME",
-      fires: "A subscription, listener or broker fails or lags behind.",
+      fires:
+        "A subscription, listener or broker fails or [lags behind](data-sources.md#lag-and-outages).",
       advice: "check the sender and the log",
     },
   ],
@@ -21,6 +22,9 @@ export const brokenInputs: HealthCheck = {
 export interface BrokenSource {
   readonly name: string;
   readonly problem: string;
+  /** See `InputProblem`. */
+  readonly isBlind?: boolean;
+  readonly isOnlyHeld?: boolean;
 }
 
 export interface InputCheckDeps {
@@ -28,6 +32,8 @@ export interface InputCheckDeps {
   ingress(): readonly IngressCount[];
   /** The database for the daemon's own statistics, which does not count as incoming data. */
   readonly ownDatabase: string;
+  /** `[alert] critical-kafka-alerts`. */
+  readonly isBlindnessCritical: boolean;
 }
 
 export class InputCheck {
@@ -45,15 +51,19 @@ export class InputCheck {
   }
 
   check(nowMs: number): readonly HealthIssue[] {
-    const { broken, ingress, ownDatabase } = this.#deps;
+    const { broken, ingress, isBlindnessCritical, ownDatabase } = this.#deps;
     const points = ingress().reduce(
       (sum, one) => sum + (one.db === ownDatabase ? 0 : one.points),
       0,
     );
     if (points !== this.#points) this.#lastPointMs = nowMs;
     this.#points = points;
-    return [...broken()].map(({ name, problem }) => {
-      return { kind: "input", name, level: WARNING, message: `The source ${name} ${problem}` };
-    });
+    return [...broken()].map(({ name, problem, isBlind, isOnlyHeld }) => ({
+      kind: "input",
+      name,
+      level: isBlind && isBlindnessCritical ? CRITICAL : WARNING,
+      message: `The source ${name} ${problem}`,
+      ...(isOnlyHeld && !isBlindnessCritical && { isListedOnly: true }),
+    }));
   }
 }

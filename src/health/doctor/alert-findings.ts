@@ -7,7 +7,7 @@ import type { OpenAlert, OpenAlerts } from "#orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { few } from "./few.ts";
 import { healthFindings } from "./health-findings.ts";
-import type { ClusterDoctor, Problem } from "./report.ts";
+import type { ClusterDoctor, DoctorReport, Problem } from "./report.ts";
 import { type RuleStatusSource, unfedRuleFindings } from "./unfed-rules.ts";
 
 interface DroppedWrites {
@@ -53,6 +53,7 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
         ...(deps.levelNotes?.() ?? []),
         ...(deps.rejectedAlerts?.() ?? []).map(rejectionFinding),
         ...dropped.map(droppedFinding),
+        ...splitHostFindings(report),
         ...(await unfedRuleFindings(deps.clusterTasks)),
       ];
       const orphans = await orphanFindings(open, deps.orphans);
@@ -77,6 +78,15 @@ function rejectionFinding({ atMs, reason, sender }: Rejection): Problem {
   const problem = `an alert from ${sender} was rejected at ${formatTime(atMs - (atMs % 1000), 0)}: ${reason}`;
   const advice = "correct the sender or its definition, and dismiss the report on the Alerts page";
   return { from: "all", to: "all", check: "source", problem, advice };
+}
+
+function splitHostFindings({ members }: DoctorReport): readonly Problem[] {
+  const hosts = new Set(members.flatMap(({ setup }) => setup?.status?.splitHosts ?? []));
+  if (hosts.size === 0) return [];
+  const problem = `the points of some hosts arrive through several Kafka partitions, so their rules can miss alerts: ${few([...hosts].sort())}`;
+  const advice =
+    'set routing_tag = "host" in the Kafka output of Telegraf, and write the measurements that a rule combines to one topic';
+  return [{ from: "all", to: "all", check: "source", problem, advice }];
 }
 
 function lossFinding(problem: string): Problem {

@@ -31,6 +31,8 @@ export const MemberStatus = Type.Object({
   /** One sentence for each handler that fails, or whose request hangs. */
   receivers: listOf(Text, STATUS_ENTRIES_MAX),
   unread: listOf(UnreadWrites, STATUS_ENTRIES_MAX),
+  /** Hosts whose points arrive through several Kafka partitions. Absent if there are none. */
+  splitHosts: Type.Optional(listOf(Text, STATUS_ENTRIES_MAX)),
   /** Absent if the member sends none. */
   heartbeat: Type.Optional(HeartbeatResult),
   certificates: listOf(Type.Object({ key: Text, untilMs: Type.Number() }), STATUS_ENTRIES_MAX),

@@ -13,6 +13,7 @@ import {
 import { type KafkaCluster, kafkaOptions } from "#clients/kafka/options.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { KafkaInputConfig } from "#config/sections/inputs.ts";
+import type { Checkpoints } from "#engine/kafka/ports.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
 import { kafkaSasl } from "#handlers/kinds/kafka-sasl.ts";
 import { SectionReader } from "#handlers/options/section-reader.ts";
@@ -22,6 +23,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Statistic } from "#lib/statistic.ts";
 import { type InputProblem, InputProblems } from "../input-problems.ts";
+import { formatLag, isLagging, lagProblems } from "../kafka/lag-problems.ts";
 import { type PartitionProgress, PartitionReader } from "../kafka/partition-reader.ts";
 import { messageFormat } from "../messages/message-format.ts";
 
@@ -30,6 +32,9 @@ export interface KafkaInputDeps {
   readonly log: Log;
   readonly rp: string;
   readonly engine: PartitionedEngine;
+  readonly checkpoints: Checkpoints;
+  /** `[task] snapshot-interval`. */
+  readonly checkpointMs: number;
   /** False while this member must not join consumer groups. */
   readonly takesPart: () => boolean;
   /** Replaces the real client in the simulator. */
@@ -38,9 +43,6 @@ export interface KafkaInputDeps {
 
 /** The default timeout for connections and requests, in ms. */
 const TIMEOUT_DEFAULT_MS = 10_000;
-
-/** The lag at which the doctor reports a partition, in ms. */
-const BEHIND_MS = 60_000;
 
 /**
  * The interval for checking whether a task reads the database, in ms. Joining needs two checks in a
@@ -71,7 +73,7 @@ export class KafkaInput {
   constructor(section: KafkaInputConfig, deps: KafkaInputDeps) {
     this.#section = section;
     this.#deps = deps;
-    const { clock, log, rp, engine } = deps;
+    const { checkpointMs, checkpoints, clock, log, rp, engine } = deps;
     const { brokers, database, begin } = section;
     const element = new SectionReader(section);
     const choice = kafkaSasl(element);
@@ -89,6 +91,11 @@ export class KafkaInput {
       clock,
       log,
       engine,
+      checkpoints,
+      checkpointMs,
+      group: section.group,
+      hasLease: () => this.#consumer?.hasLease === true,
+      pollEndOffsets: () => this.#consumer?.pollEndOffsets(),
       begin: begin === "oldest" ? "oldest" : "newest",
       commit: async (commits) => this.#consumer?.commit(commits),
     });
@@ -137,8 +144,8 @@ export class KafkaInput {
       onRevoked: (partition) => reader.lost(partition),
       onRebalance: () => void reader.commit().catch(() => {}),
       onBatch: (batch) => reader.take(batch),
-      onEndOffset: (partition, end) => reader.reaches(partition, end),
-      onSkipped: () => {},
+      onEndOffset: (partition, end, askedMs) => reader.reaches(partition, end, askedMs),
+      onSkipped: (partition, next) => reader.skip(partition, next),
       onStatus: (problem) => this.#reportStatus(problem),
       onPartitionError: (topic, partition, problem) =>
         this.#reportPartition(topic, partition, problem),
@@ -156,9 +163,11 @@ export class KafkaInput {
   }
 
   async #end(): Promise<void> {
-    await this.#consumer?.close(() => this.#reader.commit());
+    const reader = this.#reader;
+    await this.#consumer?.close(() => reader.commit().finally(() => reader.leave()));
     this.#consumer = undefined;
-    this.#reader.loseAll();
+    // The commit may have timed out, or a last rebalance may have assigned further partitions.
+    await reader.leave();
     this.#isConnected = undefined;
     this.#problems.clear();
   }
@@ -188,22 +197,23 @@ export class KafkaInput {
   }
 
   problems(): readonly InputProblem[] {
-    return this.#problems.list();
+    const failures = this.#problems.list();
+    // An outage also makes its partitions lag, which needs no second alert.
+    if (failures.some(({ isBlind }) => isBlind)) return failures;
+    const all = new Map(lagProblems(this.progress()).map((one) => [one.name, one]));
+    for (const one of failures)
+      all.set(one.name, { ...all.get(one.name), isOnlyHeld: false, ...one });
+    return [...all.values()];
   }
 
   behind(): readonly string[] {
-    return this.progress()
-      .filter(({ behindMs }) => behindMs >= BEHIND_MS)
-      .map(({ topic, partition, lag, behindMs }) => {
-        const seconds = Math.round(behindMs / 1000);
-        return `partition ${partition} of ${topic} (${lag} records, ${seconds} s)`;
-      });
+    return this.progress().filter(isLagging).map(formatLag);
   }
 
   #reportPartition(topic: string, partition: number | undefined, err: string | undefined): void {
     const { log } = this.#deps;
     const part = partition === undefined ? "" : ` partition ${partition}`;
-    this.#problems.set(`Kafka topic ${topic}${part}`, err);
+    this.#problems.set(`Kafka topic ${topic}${part}`, err, partition !== undefined);
     const [what, place] =
       partition === undefined ? ["topic", { topic }] : ["partition", { topic, partition }];
     if (err === undefined) log.info(`${what} recovered`, place);
@@ -213,7 +223,7 @@ export class KafkaInput {
   /** Logs only state changes, not every reconnection attempt. */
   #reportStatus(problem: string | undefined): void {
     const isConnected = problem === undefined;
-    this.#problems.set(`Kafka group ${this.#section.group}`, problem);
+    this.#problems.set(`Kafka group ${this.#section.group}`, problem, true);
     if (isConnected === this.#isConnected) return;
     this.#isConnected = isConnected;
     const { group, brokers } = this.#section;

@@ -6,6 +6,7 @@
 
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
+import type { Checkpoints } from "#engine/kafka/ports.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -25,6 +26,7 @@ export interface PointInputDeps {
   readonly log: Log;
   readonly engine: PartitionedEngine;
   readonly store: Store;
+  readonly checkpoints: Checkpoints;
   /** Returns a function that lists the running stream tasks of a database. */
   readonly streamRules: (db: string) => () => RuleSet;
   /** False while this member must not consume partitioned sources. */
@@ -53,7 +55,13 @@ interface Listener {
 
 type Sections = Pick<
   DaemonConfig,
-  "collectd" | "graphite" | "opentsdb" | "mqtt-input" | "kafka-input" | "default-retention-policy"
+  | "collectd"
+  | "graphite"
+  | "opentsdb"
+  | "mqtt-input"
+  | "kafka-input"
+  | "default-retention-policy"
+  | "task"
 >;
 
 type Batching = Pick<
@@ -178,7 +186,8 @@ function listenerSpecs(sections: Sections, deps: PointInputDeps): readonly Liste
       make: async (log) => {
         const { KafkaInput } = await import("./kafka-input.ts");
         const rp = section["retention-policy"] || sections["default-retention-policy"];
-        return new KafkaInput(section, { ...deps, log, rp });
+        const checkpointMs = milliseconds(sections.task["snapshot-interval"]);
+        return new KafkaInput(section, { ...deps, checkpointMs, log, rp });
       },
     })),
   ];

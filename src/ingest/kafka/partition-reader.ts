@@ -5,18 +5,16 @@
  * the engine is overloaded, no more records are fetched.
  *
  * Each commit's metadata holds a rewind offset: the start of the data that tasks still have in
- * their windows. A member that takes over the partition replays from there. Points before the
- * committed offset rebuild state without raising alerts. Alerts from later points may be
- * duplicates, and are deduplicated.
+ * their windows. `owned-partition.ts` describes how a takeover uses it. Alerts from points after the
+ * committed offset may be duplicates, and are deduplicated.
  */
 
 import type { Commit } from "#clients/kafka/consumer.ts";
 import type { AssignedPartition } from "#clients/kafka/offsets.ts";
 import type { KafkaBatch, KafkaRecord } from "#clients/kafka/records.ts";
 import { keyOf, type TopicPartition } from "#clients/kafka/sticky-assigner.ts";
-import type { PartitionedEngine } from "#engine/ports.ts";
-import type { Cancel, Clock } from "#lib/clock.ts";
-import type { Log } from "#lib/log.ts";
+import type { WriteDestination } from "#engine/ports.ts";
+import type { Cancel } from "#lib/clock.ts";
 import {
   KAFKA_COMMIT_MS,
   KAFKA_NEW_PARTITION_MS,
@@ -28,17 +26,13 @@ import {
   type MessageWriter,
   messageWriter,
 } from "../messages/message-chunks.ts";
-import { RewindMarks } from "./rewind-marks.ts";
+import { OwnedPartition, type OwnedPartitionDeps } from "./owned-partition.ts";
 
-export interface PartitionReaderOptions {
-  readonly db: string;
-  readonly rp: string;
+export interface PartitionReaderOptions
+  extends Omit<OwnedPartitionDeps, "commitAll" | "partitionCount"> {
   readonly format: MessageFormat;
   /** Where to start if the group has no committed offset. */
   readonly begin: "oldest" | "newest";
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly engine: PartitionedEngine;
   readonly commit: (commits: readonly Commit[]) => Promise<void>;
 }
 
@@ -48,41 +42,18 @@ export interface PartitionProgress extends TopicPartition {
   readonly lag: number;
   /** Age of the last processed record, or 0 if there is no lag. */
   readonly behindMs: number;
-}
-
-interface Partition extends TopicPartition {
-  /** The partition's ID in the engine. */
-  readonly part: number;
-  marks: RewindMarks;
-  /** Records before this offset are replayed: they were already processed once. */
-  repeatedTo: number;
-  /** Offset of the first unprocessed record. */
-  next: number;
-  /** The last committed offset, or −1. */
-  committed: number;
-  /** The partition's end offset. */
-  end: number;
-  /** Timestamp of the last processed record in Unix ms. Initially the time of assignment. */
-  lastMs: number;
-}
-
-/** The origin of the records being written. */
-interface Origin {
-  readonly batch: KafkaBatch;
-  readonly part: number;
-  readonly isRepeated: boolean;
+  /** How long the partition's hosts could not have been reported as silent. */
+  readonly heldMs: number;
 }
 
 export class PartitionReader {
   readonly counters = { messages: 0, messages_missed: 0, messages_refused: 0, points_tx: 0 };
   readonly #options: PartitionReaderOptions;
   readonly #writeMessages: MessageWriter;
-  readonly #partitions = new Map<string, Partition>();
+  readonly #partitions = new Map<string, OwnedPartition>();
   #cancelCommit: Cancel | undefined;
   /** When this member last began to consume, in Unix ms. */
   #openedMs = Number.POSITIVE_INFINITY;
-  /** Allocates partition IDs that are unique within the process. */
-  static #parts = 0;
 
   constructor(options: PartitionReaderOptions) {
     this.#options = options;
@@ -96,31 +67,25 @@ export class PartitionReader {
 
   /** Registers a newly assigned partition and returns the offset to start from. */
   async begin(assigned: AssignedPartition): Promise<number> {
-    const { topic, partition, committed, note, start, end } = assigned;
+    const { committed, note, start, end } = assigned;
     this.lost(assigned);
     // A committed offset beyond the end means that the topic was recreated, so read it from the
     // start.
     const goOn = committed !== undefined && committed > end ? start : committed;
     if (goOn !== undefined) this.#reportMissed(assigned, goOn);
     const repeatedTo = Math.max(start, goOn ?? end);
-    const held: Partition = {
-      part: ++PartitionReader.#parts,
-      marks: new RewindMarks(),
-      repeatedTo,
-      topic,
-      partition,
-      next: Math.min(repeatedTo, Math.max(start, decodeMetadata(note) ?? repeatedTo)),
-      end,
-      lastMs: this.#options.clock.now().ms,
-      // Nothing is committed until the start is known.
-      committed: committed ?? repeatedTo,
-    };
+    const held = new OwnedPartition(assigned, repeatedTo, {
+      ...this.#options,
+      commitAll: () => this.commit(),
+      partitionCount: () => this.#partitions.size,
+    });
     this.#partitions.set(keyOf(assigned), held);
-    if (committed === undefined) {
-      if (await this.#readsWhole(assigned)) held.next = held.repeatedTo = start;
-      // Commit the start soon, so that a member that takes over starts there too.
-      held.committed = -1;
-    }
+    if (committed === undefined && (await this.#readsWhole(assigned)))
+      held.committed = held.next = held.repeatedTo = start;
+    const rereadFrom = Math.min(repeatedTo, Math.max(start, decodeMetadata(note) ?? repeatedTo));
+    await held.takeOver(start, committed === undefined || committed > end ? undefined : rereadFrom);
+    // Commit the start soon, so that a member that takes over starts there too.
+    if (committed === undefined) held.committed = -1;
     this.#commitSoon();
     return held.next;
   }
@@ -142,12 +107,11 @@ export class PartitionReader {
     if (held === undefined) return this.begin(range);
     if (held.next > range.end) {
       // The topic was recreated or truncated, so offsets do not show what has been read.
-      held.next = held.repeatedTo = await range.offsetAt(held.lastMs);
-      held.marks = new RewindMarks();
+      held.restartAt(await range.offsetAt(held.lastMs));
     } else {
       this.#reportMissed(range, Math.max(held.next, held.repeatedTo));
-      held.next = Math.max(held.next, range.start);
     }
+    await held.advance(range.start);
     held.end = range.end;
     this.#commitSoon();
     return held.next;
@@ -169,28 +133,37 @@ export class PartitionReader {
   }
 
   lost(partition: TopicPartition): void {
-    const key = keyOf(partition);
-    const known = this.#partitions.get(key);
-    if (known === undefined) return;
-    this.#partitions.delete(key);
-    this.#options.engine.forget(known.part);
+    void this.#release(partition, false);
   }
 
-  loseAll(): void {
-    for (const partition of [...this.#partitions.values()]) this.lost(partition);
+  /** Gives up all partitions. Resolves when their checkpoints are on other members. */
+  async leave(): Promise<void> {
+    await Promise.all([...this.#partitions.values()].map((one) => this.#release(one, true)));
   }
 
-  reaches(partition: TopicPartition, end: number): void {
+  #release(partition: TopicPartition, isLeaving: boolean): Promise<void> | undefined {
     const known = this.#partitions.get(keyOf(partition));
-    if (known !== undefined) known.end = Math.max(known.end, end);
+    this.#partitions.delete(keyOf(partition));
+    return known?.release(isLeaving);
+  }
+
+  /** See `KafkaConsumerOptions.onEndOffset`. */
+  reaches(partition: TopicPartition, end: number, askedMs: number): void {
+    this.#partitions.get(keyOf(partition))?.recordEnd(end, askedMs);
+  }
+
+  /** See `KafkaConsumerOptions.onSkipped`. */
+  skip(partition: TopicPartition, next: number): void {
+    void this.#partitions.get(keyOf(partition))?.advance(next);
+    this.#commitSoon();
   }
 
   progress(): readonly PartitionProgress[] {
     const now = this.#options.clock.now().ms;
-    return [...this.#partitions.values()].map(({ topic, partition, next, end, lastMs }) => {
+    return [...this.#partitions.values()].map(({ topic, partition, next, end, lastMs, state }) => {
       const lag = Math.max(0, end - next);
       const behindMs = lag === 0 ? 0 : Math.max(0, now - lastMs);
-      return { topic, partition, lag, behindMs };
+      return { topic, partition, lag, behindMs, heldMs: state.heldMs };
     });
   }
 
@@ -199,27 +172,32 @@ export class PartitionReader {
     const held = this.#partitions.get(keyOf(batch));
     if (held === undefined) return;
     held.end = batch.end;
-    const isHeld = (): boolean => this.#partitions.get(keyOf(batch)) === held;
-    const records = batch.records.filter(({ offset }) => offset >= held.next);
-    for (const run of runsOf(records, held.repeatedTo)) {
-      for (const { offset, timeMs } of run) held.marks.add(offset, timeMs);
-      const isRepeated = (run[0]?.offset ?? 0) < held.repeatedTo;
-      await this.#write(run, { batch, part: held.part, isRepeated });
-      const last = run.at(-1);
-      if (last === undefined) return;
-      if (!isHeld()) {
-        // The partition was revoked during the write, so drop the state that these points created.
-        this.#options.engine.forget(held.part);
-        return;
-      }
-      held.next = last.offset + 1;
-      held.lastMs = last.timeMs;
+    let records = batch.records.filter(({ offset }) => offset >= held.next);
+    for (let first = records[0]; first !== undefined; first = records[0]) {
+      await held.advance(first.offset);
+      await this.#awaitLease(held, batch);
+      const run = firstRun(records, held.border);
+      records = records.slice(run.length);
+      await held.process(run, (destination) => this.#write(run, batch, destination));
+      if (held.isLost) return;
       this.counters.messages += run.length;
       this.#commitSoon();
       await batch.heartbeat();
     }
-    held.next = Math.max(held.next, batch.next);
+    await held.advance(batch.next);
     this.#commitSoon();
+  }
+
+  /** After a pause, the group may have given the partition away. The heartbeat then rejects. */
+  async #awaitLease(held: OwnedPartition, batch: KafkaBatch): Promise<void> {
+    while (!held.isLost && !held.hasLease()) {
+      await batch.heartbeat();
+      if (!held.hasLease()) await this.#pause();
+    }
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => void this.#options.clock.after(OVERLOAD_PAUSE_MS, resolve));
   }
 
   /** Commits the offsets of all partitions that have advanced. */
@@ -250,12 +228,15 @@ export class PartitionReader {
     });
   }
 
-  async #write(run: readonly KafkaRecord[], { batch, part, isRepeated }: Origin): Promise<void> {
-    const { db, rp, clock } = this.#options;
+  async #write(
+    run: readonly KafkaRecord[],
+    batch: KafkaBatch,
+    destination: WriteDestination,
+  ): Promise<void> {
     const { topic } = batch;
     const messages = run.map(({ value, timeMs }) => ({ topic, value, timeMs }));
     for (;;) {
-      const outcome = await this.#writeMessages(messages, { db, rp, part, isRepeated });
+      const outcome = await this.#writeMessages(messages, destination);
       if (outcome.kind === "written") {
         this.counters.points_tx += outcome.points;
         const { refused } = outcome;
@@ -267,7 +248,7 @@ export class PartitionReader {
         this.#reject(batch, run.length, run[0]?.offset, outcome.errors[0]);
         return;
       }
-      await new Promise<void>((resolve) => void clock.after(OVERLOAD_PAUSE_MS, resolve));
+      await this.#pause();
       await batch.heartbeat();
     }
   }
@@ -293,25 +274,13 @@ function decodeMetadata(note: string): number | undefined {
   return from === undefined ? undefined : Number(from);
 }
 
-/** Splits records into runs of limited size. No run crosses the offset `border`. */
-function* runsOf(
-  records: readonly KafkaRecord[],
-  border: number,
-): Generator<readonly KafkaRecord[]> {
-  let run: KafkaRecord[] = [];
+/** Returns the first records, up to a limited size and the offset `border`. */
+function firstRun(records: readonly KafkaRecord[], border: number): readonly KafkaRecord[] {
   let size = 0;
-  for (const record of records) {
-    if (record.offset >= border && (run[0]?.offset ?? border) < border) {
-      yield run;
-      run = [];
-      size = 0;
-    }
-    run.push(record);
-    size += record.value.length;
-    if (size < KAFKA_WRITE_BYTES) continue;
-    yield run;
-    run = [];
-    size = 0;
-  }
-  if (run.length > 0) yield run;
+  const end = records.findIndex(({ offset, value }) => {
+    const isFull = size >= KAFKA_WRITE_BYTES;
+    size += value.length;
+    return isFull || offset >= border;
+  });
+  return end < 0 ? records : records.slice(0, end);
 }

@@ -3,7 +3,8 @@
  * finds the offset from which another member must replay to rebuild the tasks' state.
  */
 
-import { KAFKA_MARKS_MAX } from "../limits.ts";
+import type { Checkpoint } from "#engine/kafka/ports.ts";
+import { KAFKA_MARKS_MAX, KAFKA_SAVED_MARKS_MAX } from "../limits.ts";
 
 interface Mark {
   readonly offset: number;
@@ -14,8 +15,18 @@ interface Mark {
 const STEP_MS = 1_000;
 
 export class RewindMarks {
-  #marks: Mark[] = [];
+  #marks: Mark[];
   #stepMs = STEP_MS;
+
+  constructor(saved: Checkpoint["marks"] = []) {
+    this.#marks = saved.map(([offset, timeMs]) => ({ offset, timeMs }));
+  }
+
+  /** Returns evenly spaced marks, beginning with the first. */
+  sample(): Checkpoint["marks"] {
+    const step = Math.ceil(this.#marks.length / KAFKA_SAVED_MARKS_MAX);
+    return this.#marks.filter((_, i) => i % step === 0).map((one) => [one.offset, one.timeMs]);
+  }
 
   /** Records the offset and timestamp of a record. */
   add(offset: number, timeMs: number): void {

@@ -408,9 +408,9 @@ test("defaults = 1.7 gives a packaged file the settings of init, and explicit ke
   const packaged = initialConfig(PACKAGED);
   const written = load(initialConfig({ ...PACKAGED, isNewInstallation: true }));
   expect(load(packaged)).not.toEqual(written);
-  expect(load(`defaults = "1.9"\n\n${packaged}`)).toEqual(written);
-  expect(load(packaged, { KAPACITOR_DEFAULTS: "1.9" })).toEqual(written);
-  const { alert } = load(`defaults = "1.9"\n${packaged}\n[alert]\ntask-topics = false`);
+  expect(load(`defaults = "1.10"\n\n${packaged}`)).toEqual(written);
+  expect(load(packaged, { KAPACITOR_DEFAULTS: "1.10" })).toEqual(written);
+  const { alert } = load(`defaults = "1.10"\n${packaged}\n[alert]\ntask-topics = false`);
   expect([alert["task-topics"], alert["global-once"]]).toEqual([false, true]);
 });
 
@@ -418,7 +418,7 @@ test("init names the recommended settings in one line", () => {
   const keysOf = (settings) => Bun.TOML.parse(initialConfig(settings));
   expect(keysOf({ ...PACKAGED, isNewInstallation: true })).toEqual({
     ...keysOf(PACKAGED),
-    defaults: "1.9",
+    defaults: "1.10",
   });
 });
 

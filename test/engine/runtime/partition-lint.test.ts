@@ -2,7 +2,11 @@
 
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
-import { partitionError, partitionWarnings } from "#engine/runtime/partition-lint.ts";
+import {
+  orderWarnings,
+  partitionError,
+  partitionWarnings,
+} from "#engine/runtime/partition-lint.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
@@ -17,6 +21,11 @@ test.each([
   "stream|from().groupBy('dc', 'host')|derivative('v')|alert().crit(lambda: \"v\" > 1.0)",
   "stream|from()|where(lambda: \"v\" > 1.0)|eval(lambda: \"v\" * 2.0).as('w')|influxDBOut().database('x')",
   "stream|from()|groupBy('host')|changeDetect('v')|log()",
+  "stream|from().groupBy('host')|window().period(1m).every(10s)|mean('v')",
+  "stream|from().groupBy('host')|window().periodCount(5).everyCount(5)|mean('v')",
+  "stream|from().groupBy('host')|stateDuration(lambda: \"v\" > 1.0)",
+  "stream|from().groupBy('host')|eval(lambda: sigma(\"v\")).as('s')",
+  "stream|from().groupBy('host')|alert().crit(lambda: \"v\" > 3.0).flapping(0.2, 0.5)",
 ])("no warning: %s", (script) => {
   expect(adviceFor(script)).toEqual([]);
 });
@@ -28,24 +37,8 @@ test.each([
   ],
   ['stream|from()|alert().crit(lambda: "v" > 1.0)', ["alert2 does not group by host"]],
   [
-    "stream|from().groupBy('host')|window().period(1m).every(10s)|mean('v')",
-    ["window2 is not aligned"],
-  ],
-  [
-    "stream|from().groupBy('host')|window().periodCount(5).everyCount(5)|mean('v')",
-    ["window2 counts points"],
-  ],
-  [
-    "stream|from().groupBy('host')|stateDuration(lambda: \"v\" > 1.0)",
-    ["state_duration2 remembers without end"],
-  ],
-  [
     "stream|from().groupBy('host')|alert().crit(lambda: sigma(\"v\") > 3.0)",
-    ["alert2 remembers without end"],
-  ],
-  [
-    "stream|from().groupBy('host')|alert().crit(lambda: \"v\" > 3.0).flapping(0.2, 0.5)",
-    ["alert2 remembers without end"],
+    ["alert2 keeps one state for all groups"],
   ],
 ] as const)("warning: %s", (script, wanted) => {
   const advice = adviceFor(script);
@@ -55,6 +48,22 @@ test.each([
 
 test("groupings are not checked if the partitioning tags are unknown", () => {
   expect(adviceFor('stream|from()|alert().crit(lambda: "v" > 1.0)', [])).toEqual([]);
+});
+
+const HOST = "stream|from().groupBy('host')";
+
+test.each([
+  [`var a = ${HOST}\n${HOST}|union(a)`, false, []],
+  [`var a = ${HOST}|sum('v')\n${HOST}|union(a)`, false, ["can change the order"]],
+  [`var a = ${HOST}\n${HOST}|join(a).as('a', 'b')`, false, []],
+  [`var a = ${HOST}\n${HOST}|join(a).as('a', 'b')`, true, ["needs its inputs in one topic"]],
+  [`${HOST}|alert().crit(lambda: TRUE).inhibit('disk', 'host')`, false, []],
+  [`${HOST}|alert().crit(lambda: TRUE).inhibit('disk', 'site')`, false, ["inhibits only"]],
+])("a result that depends on other partitions is named: %s", (script, hasSeveralTopics, wanted) => {
+  const { nodes } = evaluateScript(script, { environment });
+  expect(orderWarnings(nodes, { tags: ["host"], hasSeveralTopics })).toEqual(
+    wanted.map((text) => expect.stringContaining(text)),
+  );
 });
 
 const errorOf = (script: string): string | undefined =>

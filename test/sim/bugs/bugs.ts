@@ -18,6 +18,17 @@ export interface Bug {
 export const BUGS: Readonly<Record<string, Bug>> = {
   ...PAGING_BUGS,
   ...HANDOVER_BUGS,
+  // A member that takes a Kafka partition over ignores its checkpoint.
+  "no-kafka-checkpoints": {
+    failingTest: ["test/sim/reference/kafka.test.ts", "three members that read Kafka send"],
+    replacements: [
+      [
+        "agreement/checkpoints/checkpoint-service.ts",
+        "head.format === CHECKPOINT_FORMAT &&",
+        "false &&",
+      ],
+    ],
+  },
   // A member never refutes a suspicion.
   "no-refute": {
     seed: ["membership", 2],

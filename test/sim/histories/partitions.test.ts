@@ -44,7 +44,7 @@ function readerOf(size: number, rank: number) {
       sim.run(500);
     },
     lose(part: number) {
-      memberAt(rank).run(() => serverOf(memberAt(rank)).engine.forget(part));
+      memberAt(rank).run(() => serverOf(memberAt(rank)).engine.partitions.forget(part));
     },
     levels() {
       sim.run(CALM_MS);

@@ -3,7 +3,7 @@
 import type { HandlerKind } from "#alert/handlers/handler.ts";
 import type { GroupConsumer, KafkaConsumerOptions } from "#clients/kafka/consumer.ts";
 import { MajorityClock } from "#cluster/majority-clock.ts";
-import type { ClusterSettings } from "#config/cluster-settings.ts";
+import { type ClusterSettings, milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { startTasks } from "#daemon/features.ts";
 import type { Tasks } from "#daemon/start/tasks.ts";
@@ -129,6 +129,7 @@ export class Server implements Program {
       rp: section["retention-policy"],
       engine: this.engine,
       checkpoints: this.tasks.checkpoints,
+      checkpointMs: milliseconds(config.task["snapshot-interval"]),
       takesPart: () => !this.#wired.suspension.isSuspended,
       createConsumer,
     });

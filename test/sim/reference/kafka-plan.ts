@@ -95,8 +95,11 @@ export function kafkaPlan(seed: number, members: number): Plan {
 
 function tasksOf(draw: Draw, pick, { hasTwoTopics, isResized }): TaskPlan[] {
   const longer: Draw = (min, max) => (draw(0, 1) === 0 ? draw(min, max) : 8 * draw(min, max));
-  // A join of two topics is inexact. So are totals and phases once a host has changed partition.
-  const sources = SOURCES.filter((source) => !hasTwoTopics || !source.includes("'n'"));
+  // The manual lists what is inexact: a union of delayed inputs, a join of two topics, and the totals
+  // and phases of a host that has changed its partition.
+  const sources = SOURCES.filter(
+    (source) => !source.includes("union") && !(hasTwoTopics && source.includes("'n'")),
+  );
   const steps = Object.entries({ ...STEPS, ...TOTALS }).filter(
     ([name]) => !isResized || !/^(total|counter|sigma|sliding|counted|sample)$/.test(name),
   );

@@ -19,6 +19,6 @@ metadata:
     # Like the volumes, it outlasts upgrades and an uninstallation.
     helm.sh/resource-policy: keep
 data:
-  KAPACITOR_DEFAULTS: "1.9"
+  KAPACITOR_DEFAULTS: "1.10"
 {{- end }}
 {{- end }}

@@ -13,6 +13,7 @@ import { TaskSorters } from "../../backlogs/task-sorters.ts";
 import { Edge } from "../../edge.ts";
 import { type Count, GroupCounts } from "../../groups/group-counts.ts";
 import type { GroupState } from "../../groups/group-state.ts";
+import { GroupStamp } from "../../kafka/group-stamp.ts";
 import { inputType, outputType } from "../../node.ts";
 import type { NodeInput } from "../../receiver.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -109,19 +110,21 @@ export class PipelineBuilder {
   #buildNode(place: number): void {
     const node = this.#nodeAt(place);
     const { definition, spec } = node;
-    node.linked(this.#link(node, place));
+    const { deps, expiry, kafka } = this.#pipeline;
+    const stamp = kafka && new GroupStamp(kafka, node);
+    node.linked(this.#link(node, place, stamp));
     try {
       this.#plan.receivers[place] = spec.start(spec.options(definition), node);
     } catch (error) {
       throw error instanceof Error ? error : new Error(errorMessage(error));
     }
-    const { deps, expiry } = this.#pipeline;
     const marks = expiry !== undefined || (deps.tracksIdleGroups && node.tables.length > 0);
     if (!marks) for (const edge of node.outEdges) edge.leaveNoMark();
+    if (stamp && node.tables.length > 0) for (const edge of node.outEdges) edge.stampWith(stamp);
   }
 
   /** Makes the edges to the node's children, which are built already. */
-  #link(node: RunningNode, place: number): readonly NodeInput[] {
+  #link(node: RunningNode, place: number, stamp: GroupStamp | undefined): readonly NodeInput[] {
     const watched = this.#plan.watched[place];
     const links = this.#plan.links[place] ?? [];
     const { sorters } = this;
@@ -137,7 +140,7 @@ export class PipelineBuilder {
       const edge = node.outEdges[i] as Edge;
       return sorters?.inputOf(edge, this.#nodeAt(child).definition, input) ?? edge;
     });
-    return counting < 0 && watched !== undefined ? [new Watcher(watched), ...outs] : outs;
+    return counting < 0 && watched !== undefined ? [new Watcher(watched, stamp), ...outs] : outs;
   }
 
   #edge(node: RunningNode, { child: place, input }: Link, groups: GroupCounts | undefined): Edge {
@@ -163,23 +166,30 @@ export class PipelineBuilder {
 /** Counts messages for a `stats` node whose parent has no edge that can count them. */
 class Watcher implements NodeInput {
   readonly #counts: GroupCounts;
+  readonly #stamp: GroupStamp | undefined;
 
-  constructor(counts: GroupCounts) {
+  constructor(counts: GroupCounts, stamp: GroupStamp | undefined) {
     this.#counts = counts;
+    this.#stamp = stamp;
   }
 
-  point(group: Parameters<NodeInput["point"]>[0]): void {
+  #count(group: Group): void {
+    this.#stamp?.apply(group);
     this.#counts.add(group, 1);
   }
 
+  point(group: Parameters<NodeInput["point"]>[0]): void {
+    this.#count(group);
+  }
+
   points(groups: readonly Group[], _points: readonly Point[], count: number): void {
-    for (let i = 0; i < count; i++) this.#counts.add(groups[i] as Group, 1);
+    for (let i = 0; i < count; i++) this.#count(groups[i] as Group);
   }
 
   beginBatch(): void {}
 
   batchPoint(group: Parameters<NodeInput["batchPoint"]>[0]): void {
-    this.#counts.add(group, 1);
+    this.#count(group);
   }
 
   endBatch(): void {}

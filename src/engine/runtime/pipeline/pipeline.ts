@@ -21,6 +21,7 @@ import type { GroupCounts } from "../../groups/group-counts.ts";
 import { type ExpiringTable, GroupExpiry, type TaskTicks } from "../../groups/group-expiry.ts";
 import { GroupState } from "../../groups/group-state.ts";
 import { GroupTable } from "../../groups/group-table.ts";
+import type { OwnedPartitions } from "../../kafka/owned-partitions.ts";
 import { IDLE_SWEEPS_SOON } from "../../limits.ts";
 import { type CopyOf, TaskCatchUp } from "../../missed-periods/task-catch-up.ts";
 import type { AnyNodeSpec, Expiring, GroupKeeper } from "../../node.ts";
@@ -69,6 +70,8 @@ export interface PipelineDeps {
   missedInput?(task: string): void;
   unsettle?(task: string): void;
   isReplicated?(): boolean;
+  /** See `NodeContext.kafka`. */
+  kafkaOf?(task: RunningTask): OwnedPartitions | undefined;
 }
 
 /** The task that a pipeline belongs to. */
@@ -100,6 +103,7 @@ export class Pipeline implements NodeDeps {
   readonly expiry: GroupExpiry | undefined;
   readonly ticks: TaskTicks;
   readonly sorters: TaskSorters | undefined;
+  readonly kafka: OwnedPartitions | undefined;
   /** The time that the nodes have taken so far, in ms. */
   busyMs = 0;
   hasJournals = false;
@@ -125,6 +129,7 @@ export class Pipeline implements NodeDeps {
     this.#owner = owner;
     this.#signatures = signaturesOf(definitions);
     this.deps = deps;
+    this.kafka = deps.kafkaOf?.(owner.definition);
     this.budget = new TaskBudget(deps.limits);
     this.expiry = this.#makeExpiry();
     this.ticks =
@@ -305,6 +310,7 @@ export class Pipeline implements NodeDeps {
       tables: this.nodes.flatMap((node) => node.tables),
       loose,
       stateId: this.task.stateId,
+      hasStamps: this.kafka !== undefined,
       ticks: this.expiry === undefined && this.deps.tracksIdleGroups ? this.ticks : undefined,
       nodes: this.nodes.map((node, i) => ({
         layout: {
@@ -421,7 +427,8 @@ export class Pipeline implements NodeDeps {
   }
 
   saveSoon(): void {
-    this.deps.saveSoon?.(this.task.id);
+    if (this.kafka === undefined) this.deps.saveSoon?.(this.task.id);
+    else this.kafka.saveSoon(this.task.dbrps);
   }
 
   ruleRows(read: () => readonly Row[]): void {
@@ -446,6 +453,7 @@ export class Pipeline implements NodeDeps {
   }
 
   watermarkMs({ definition }: RunningNode, group: Group): number {
+    if (this.kafka?.get(group.part)?.isSettled === false) return Number.NEGATIVE_INFINITY;
     const { backlogs } = this.deps.services;
     if (backlogs === undefined || this.task.type === "batch") return Number.POSITIVE_INFINITY;
     backlogs.refresh();

@@ -29,6 +29,7 @@ import type { PointFilter } from "../../filters/point-filters.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
 import type { GroupState } from "../../groups/group-state.ts";
 import type { GroupTable } from "../../groups/group-table.ts";
+import type { OwnedPartitions } from "../../kafka/owned-partitions.ts";
 import type { PeriodCursor } from "../../missed-periods/period-cursor.ts";
 import type { TaskCatchUp } from "../../missed-periods/task-catch-up.ts";
 import {
@@ -62,6 +63,7 @@ export interface NodeDeps {
   readonly nodes: readonly RunningNode[];
   readonly gate: BatchGate;
   readonly budget: TaskBudget;
+  readonly kafka: OwnedPartitions | undefined;
   logOf(node: RunningNode): Log;
   /** Messages that reached the source from outside. */
   readonly received: number;
@@ -321,6 +323,10 @@ export class RunningNode implements NodeContext {
     const catchUp = this.#host.openCatchUp();
     catchUp.cursors.set(this.name, cursor);
     return catchUp;
+  }
+
+  get kafka(): OwnedPartitions | undefined {
+    return this.#host.kafka;
   }
 
   get isCopy(): boolean {
