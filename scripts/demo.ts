@@ -12,6 +12,7 @@ import { scriptArguments } from "./arguments.ts";
 import { build } from "./build.ts";
 import { startInfluxd } from "./lab/influxd.ts";
 import { CPU_TASK, CpuFeed, keyOf, Member, mustRun, until, Webhook, write } from "./lab/lab.ts";
+import { kafkaDemo } from "./lib/kafka-demo.ts";
 
 const { flags } = scriptArguments({
   name: "demo",
@@ -20,6 +21,7 @@ const { flags } = scriptArguments({
   arguments: {
     "--keep": "leave the cluster running and print its addresses",
     "--direct": "write to both members instead of through InfluxDB",
+    "--kafka": "instead, start Kafka and three members, and kill one during a .for(); needs Java",
   },
 });
 
@@ -31,11 +33,17 @@ const STEP_MS = 10_000;
 /** The last round of points has the current time. */
 const feed = new CpuFeed(2, Math.floor(Date.now() / STEP_MS - ROUNDS) * STEP_MS);
 
-const directory = mkdtempSync(join(tmpdir(), "kapacitor-demo-"));
 const started = performance.now();
 const say = (text: string): void => {
   console.log(`[${((performance.now() - started) / 1000).toFixed(1).padStart(5)}s] ${text}`);
 };
+if (flags.has("--kafka")) {
+  if (flags.size === 1) process.exit(await kafkaDemo(say));
+  console.error("--kafka cannot be combined with other options");
+  process.exit(2);
+}
+
+const directory = mkdtempSync(join(tmpdir(), "kapacitor-demo-"));
 const undo: (() => unknown)[] = [];
 const members: Member[] = [];
 /** InfluxDB keeps running if the cluster is kept. */

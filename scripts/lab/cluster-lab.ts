@@ -222,6 +222,14 @@ export class TestCluster {
     }
   }
 
+  /** Defines a stream task of the cluster, which every member that reads Kafka runs. */
+  async defineClusterTask(id: string, script: string): Promise<void> {
+    const body = JSON.stringify({ id, type: "stream", script, status: "enabled", cluster: true });
+    const url = `${this.at(0).process.url}/kapacitor/v1/tasks`;
+    const answer = await fetch(url, { method: "POST", body });
+    if (!answer.ok) throw new Error(`task: ${answer.status} ${await answer.text()}`);
+  }
+
   /** Runs `define-topic-handler` on a member; throws unless it succeeds. */
   defineHandler(member: ClusterMember, topic: string, id: string, more: object = {}): void {
     const { code, stderr } = this.tryDefineHandler(member, topic, id, more);

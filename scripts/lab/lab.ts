@@ -320,8 +320,10 @@ export class Webhook {
   statusOf: ((request: number) => number) | undefined;
   /** Selects the requests that never get a response. */
   hangs: ((request: number) => boolean) | undefined;
+  onReceive: (notification: Notification) => void;
 
-  constructor(host: string, onReceive: (notification: Notification) => void = () => {}) {
+  constructor(host: string, onReceive: Webhook["onReceive"] = () => {}) {
+    this.onReceive = onReceive;
     this.#server = Bun.serve({
       hostname: host,
       port: 0,
@@ -336,7 +338,7 @@ export class Webhook {
           const { id = "", level = "", time = "", message = "" } = body;
           const notification = { at, id, level, time, message, body };
           this.received.push(notification);
-          onReceive(notification);
+          this.onReceive(notification);
         }
         return new Response(null, { status });
       },

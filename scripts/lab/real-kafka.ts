@@ -1,7 +1,7 @@
 /** Starts real Kafka brokers in KRaft mode, from the jars that the test script installs. */
 
 import { existsSync } from "node:fs";
-import type { Admin } from "kafkajs";
+import type { Admin, Producer } from "kafkajs";
 import { Kafka, logLevel } from "#clients/kafka/kafkajs-patches.ts";
 import { freePort } from "./lab.ts";
 import { KAFKA_JARS } from "./programs.ts";
@@ -83,6 +83,16 @@ export class RealKafka {
 
   client(): Kafka {
     return new Kafka({ brokers: [...this.addresses()], logLevel: logLevel.NOTHING });
+  }
+
+  /** Returns a producer for messages that name their partition. */
+  partitionedProducer(): Producer {
+    return this.client().producer({
+      createPartitioner:
+        () =>
+        ({ message }) =>
+          message.partition ?? 0,
+    });
   }
 
   /** Uses a new connection each time, because an old one may belong to a killed broker. */

@@ -25,6 +25,7 @@ const MAIN_JOBS: readonly string[] = [
 const REAL_KAFKA: readonly string[] = [
   "test/clients/kafka-offsets.test.ts",
   "test/clients/kafka-reauthentication.test.ts",
+  "test/e2e/sources/kafka-takeover.test.ts",
 ];
 
 /** Tests that need a server that the default tier does not install. */
