@@ -84,6 +84,10 @@ export class Edge implements NodeInput {
     return outputType(this.#from.definition);
   }
 
+  get feedsMerge(): boolean {
+    return this.#to.feedsMerge === true;
+  }
+
   get wantsProgress(): boolean {
     return this.#to.wantsProgress === true;
   }
@@ -255,7 +259,7 @@ export class Edge implements NodeInput {
     return nextTimeOf(this.#to);
   }
 
-  progress(group: Group, ms: number, ns: number): void {
+  progress(group: Group | undefined, ms: number, ns: number): void {
     if (!this.#enter(MESSAGE_STEPS)) return;
     try {
       this.#to.progress?.(group, ms, ns);

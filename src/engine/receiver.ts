@@ -66,11 +66,14 @@ export interface NodeInput {
    * True if this node or a later one needs `progress` calls. It is read before any message is sent.
    */
   readonly wantsProgress?: boolean;
+  /** True if this node or a later one is a union or a join, which waits for its slowest input. */
+  readonly feedsMerge?: boolean;
   /**
    * Advances the group's time to that of a point that was filtered out. Called only with
-   * `wantsProgress`.
+   * `wantsProgress`. The group is `undefined` if a node cannot tell which group the point would have
+   * had, or may still emit older data for it. Only a union acts on that.
    */
-  progress?(group: Group, ms: number, ns: number): void;
+  progress?(group: Group | undefined, ms: number, ns: number): void;
   /** The time before which `progress` has no effect, in ms. If absent, every call may matter. */
   nextTime?(): number;
   /**
@@ -174,10 +177,24 @@ export const NOWHERE: NodeInput = new TerminalNode();
 
 /** Forwards every message unchanged. Subclasses override the methods that they need. */
 export class ForwardingNode implements NodeInput {
+  readonly feedsMerge: boolean;
+  wantsProgress: boolean;
   protected readonly out: NodeInput;
 
   constructor(out: NodeInput) {
     this.out = out;
+    this.feedsMerge = out.feedsMerge === true;
+    this.wantsProgress = this.feedsMerge;
+  }
+
+  /** This default keeps a later union going. A later join needs an override that names the group. */
+  progress(_group: Group | undefined, ms: number, ns: number): void {
+    this.passTime(undefined, ms, ns);
+  }
+
+  /** Tells a later union or join not to wait for this input until the given time. */
+  protected passTime(group: Group | undefined, ms: number, ns: number): void {
+    if (this.feedsMerge) this.out.progress?.(group, ms, ns);
   }
 
   point(group: Group, point: Point): void {
@@ -223,17 +240,16 @@ export class ForwardingNode implements NodeInput {
  * everything would otherwise block a later union forever.
  */
 export class ImmediateNode extends ForwardingNode {
-  readonly wantsProgress: boolean;
   readonly #keepsGroups: boolean;
 
   /** Set `keepsGroups` to false if the node can change a point's group. */
   constructor(out: NodeInput, keepsGroups = true) {
     super(out);
     this.#keepsGroups = keepsGroups;
-    this.wantsProgress = keepsGroups && out.wantsProgress === true;
+    this.wantsProgress ||= keepsGroups && out.wantsProgress === true;
   }
 
-  progress(group: Group, ms: number, ns: number): void {
+  override progress(group: Group | undefined, ms: number, ns: number): void {
     this.out.progress?.(group, ms, ns);
   }
 
@@ -281,10 +297,12 @@ export abstract class BatchCollectingNode extends ForwardingNode {
  */
 export class FanOut implements NodeInput {
   readonly #receivers: readonly NodeInput[];
+  readonly feedsMerge: boolean;
   readonly wantsProgress: boolean;
 
   constructor(receivers: readonly NodeInput[]) {
     this.#receivers = receivers;
+    this.feedsMerge = receivers.some((receiver) => receiver.feedsMerge === true);
     this.wantsProgress = receivers.some((receiver) => receiver.wantsProgress === true);
   }
 
@@ -327,7 +345,7 @@ export class FanOut implements NodeInput {
     return Math.min(...this.#receivers.map(nextTimeOf));
   }
 
-  progress(group: Group, ms: number, ns: number): void {
+  progress(group: Group | undefined, ms: number, ns: number): void {
     for (const receiver of this.#receivers) receiver.progress?.(group, ms, ns);
   }
 

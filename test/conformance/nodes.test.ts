@@ -1,6 +1,6 @@
 /**
  * The rules for every node, run over the registry: barriers and deletions pass as the node's row says, groups are forgotten,
- * nothing is dropped on the way, and nodes and properties have descriptions.
+ * nothing is dropped on the way, a filter blocks no later union, and nodes and properties have descriptions.
  */
 
 import { describe, expect, test } from "bun:test";
@@ -194,3 +194,113 @@ describe.each(tried)("%s", (method, call) => {
 function nameOf(t: TestEngine, index: number): string {
   return Object.keys(t.engine.stats("t")?.nodeStats ?? {})[index] ?? "";
 }
+
+/** Calls for the nodes that `CALLS` leaves out, and further calls that take another path. */
+const FILTERED_CALLS: Readonly<Record<string, readonly string[]>> = {
+  alert: ["|alert().crit(lambda: TRUE).levelTag('level')"],
+  default: ["|default().tag('kind', 'rare')"],
+  delete: ["|delete().tag('other')"],
+  ec2Autoscale: ["|ec2Autoscale().groupName('g').replicas(lambda: 1)"],
+  eval: ["|eval(lambda: 'rare').as('kind').tags('kind').keep('v')"],
+  httpPost: ["|httpPost('http://localhost/')"],
+  k8sAutoscale: ["|k8sAutoscale().resourceName('r').replicas(lambda: 1)"],
+  swarmAutoscale: ["|swarmAutoscale().serviceName('s').replicas(lambda: 1)"],
+  trickle: ["|window().period(2s).every(1s)|trickle()"],
+  window: [
+    "|window().period(2s).every(2s).align()",
+    "|window().period(2s).every(1s).fillPeriod()",
+    "|window().period(2s)",
+    "|window().periodCount(2).everyCount(1)",
+  ],
+};
+
+/** These are sources, end a branch, or emit on a timer. */
+const NEVER_BETWEEN = [
+  ...["batch", "query", "queryFlux", "queryProm", "querySQL", "stream"],
+  ...["influxDBOut", "kapacitorLoopback", "noop", "stats"],
+];
+
+/** A join waits for each group, and these calls cannot tell the group of a filtered point. */
+const REGROUPING_CALLS: Readonly<Record<string, readonly string[]>> = {
+  alert: ["|alert().crit(lambda: TRUE).idTag('h')"],
+  eval: ["|eval(lambda: 'b').as('h').tags('h').keep('v')"],
+  from: ["|from().groupBy('h')"],
+  groupBy: ["|groupBy(*)", "|groupBy('h', 'other')"],
+  join: ["|join(rare|log()).as('x', 'y')"],
+  sideload: ["|sideload().source('file:///x').order('f').tag('h', 'b')"],
+  union: ["|union(rare|log())"],
+};
+
+const callsOf = (method: string): readonly string[] => [
+  ...(method === "from" ? [] : [CALLS[method] ?? []].flat()),
+  ...(FILTERED_CALLS[method] ?? []),
+];
+
+/** Batches need an aggregate before they can be merged with a stream. */
+const asStream = (call: string): string =>
+  /\|(window|top|bottom|distinct|holtWinters)[^|]*$/.test(call) ? `${call}|count('v')` : call;
+
+/** The seconds of the unfiltered branch's points that have left `merge` after ten seconds. */
+async function merged(filter: string, call: string, merge: string, passing = 0): Promise<number[]> {
+  const seconds: number[] = [];
+  const sink = simple("sink", (out) => ({
+    ...forwarding(out),
+    point(_group, { shape, timeMs }) {
+      if (shape.names.some((name) => name.endsWith("own"))) seconds.push(timeMs / 1_000);
+    },
+  }));
+  const t = new TestEngine({ specs: new Map([...NODE_SPECS, ["sink", sink]]) });
+  const script = `var rare = stream|from().groupBy('h')${filter}
+    var branch = rare${asStream(call)}
+    stream|from().groupBy('h')|eval(lambda: "v").as('own')${merge}|sink()`;
+  expect(t.start("t", script)).toEqual({ kind: "started" });
+  for (let second = 1; second <= 10; second++)
+    await t.write(`m,h=a,other=x v=${second === passing ? 2 : 0} ${second}000000000\n`);
+  expect(t.failed).toEqual([]);
+  return seconds;
+}
+
+describe("a filter that drops a branch's points", () => {
+  const FILTER = '.where(lambda: "v" > 1)';
+  const UNION = "|union(branch)";
+  const JOIN = "|join(branch).as('all', 'rare').fill(0)";
+  const FIRST_SECONDS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+  const keeping = built.flatMap(({ method }) => callsOf(method));
+  const all = [...keeping, ...Object.values(REGROUPING_CALLS).flat()];
+
+  test("is tried before every node that can follow it", () => {
+    const untried = built.filter(({ method }) => !callsOf(method)[0] && !REGROUPING_CALLS[method]);
+    expect(untried.map(({ method }) => method).sort()).toEqual(NEVER_BETWEEN.toSorted());
+  });
+
+  test.each(all)("holds up no union after %s", async (call) => {
+    expect((await merged(FILTER, call, UNION)).slice(0, 9)).toEqual(FIRST_SECONDS);
+  });
+
+  test.each(all)("holds up no union after %s, which has seen one point", async (call) => {
+    expect((await merged(FILTER, call, UNION, 2)).slice(0, 9)).toEqual(FIRST_SECONDS);
+  });
+
+  test.each(keeping)("holds up no outer join after %s", async (call) => {
+    expect((await merged(FILTER, call, JOIN)).slice(0, 9)).toEqual(FIRST_SECONDS);
+  });
+
+  test.each(["|mean('v')", "|groupBy('h')|max('v')", "|alert().crit(lambda: TRUE)|trickle()"])(
+    "holds up no union when it empties the batches before %s",
+    async (call) => {
+      const filter = '|window().period(1s)|where(lambda: "v" > 1)';
+      expect((await merged(filter, call, UNION)).slice(0, 9)).toEqual(FIRST_SECONDS);
+    },
+  );
+
+  test.each(["|sum('v')", "|flatten().on('other')", "|combine(lambda: TRUE).as('a')"])(
+    "does not make a join give up on the point that %s holds",
+    async (call) => {
+      expect(await merged(FILTER, call, JOIN, 2)).toEqual([]);
+    },
+  );
+
+  test("advances a union by the shifted time", async () => {
+    expect(await merged(FILTER, "|shift(-3s)", UNION)).toEqual([1, 2, 3, 4, 5, 6, 7]);
+  });
+});

@@ -386,6 +386,33 @@ describe("repair", () => {
     expect(JSON.stringify(lost)).not.toContain("match");
   });
 
+  test.each([
+    ["replaced", (site: Site) => site.replication.replace("t", "h", spec("h"), true)],
+    ["created", (site: Site) => site.replication.create(spec("h"), true)],
+  ])(
+    "a deleted handler returns if it is %s by force on a member that missed the deletion",
+    async (_, define) => {
+      const sites = new Sites(2);
+      await sites.site(1).replication.create(spec("h"), false);
+      for (const site of sites.all) site.member.reachable = false;
+      await sites.site(1).replication.delete("t", "h", true);
+      sites.clock.advance(1_000);
+      expect(await define(sites.site(2))).toEqual({ kind: "done" });
+      for (const site of sites.all) site.member.reachable = true;
+      await sites.link();
+      await sites.link();
+      expect(sites.all.map(({ ids }) => ids)).toEqual([["t/h"], ["t/h"]]);
+    },
+  );
+
+  test("a forced edit that changes nothing restarts the handler on no member", async () => {
+    const sites = new Sites(2);
+    await sites.site(1).replication.create(spec("h"), false);
+    await sites.site(1).replication.replace("t", "h", spec("h"), true);
+    await sites.link();
+    expect(sites.all.map(({ sets }) => sets)).toEqual([1, 1]);
+  });
+
   test("a table larger than a page is synced whole", async () => {
     const sites = new Sites(2);
     sites.site(2).member.reachable = false;

@@ -10,6 +10,7 @@ import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import type { GroupTable } from "../groups/group-table.ts";
 import { withTags } from "../groups/series-edit.ts";
+import type { EdgeType } from "../node.ts";
 import { FieldWriter } from "../points/field-writer.ts";
 import type { AlertOptions } from "./alert-options.ts";
 
@@ -54,10 +55,15 @@ export class AlertOutput {
   }
 
   /** A stream point changes its group only if one of its `groupBy` tags has changed. */
-  groupOfPoint(group: Group, raised: Raised): Group {
+  keeps({ dimensions: { tagNames } }: Group, type: EdgeType): boolean {
     const { levelTag, idTag } = this.#options;
+    if (type === "batch") return levelTag === "" && idTag === "";
+    return !tagNames.includes(levelTag) && !tagNames.includes(idTag);
+  }
+
+  groupOfPoint(group: Group, raised: Raised): Group {
+    if (this.keeps(group, "stream")) return group;
     const { tagNames } = group.dimensions;
-    if (!tagNames.includes(levelTag) && !tagNames.includes(idTag)) return group;
     const tags = this.#tags(raised);
     const values = tagNames.map((key, i) => tags[key] ?? (group.tagValues[i] as string));
     return this.#groups.find(group.name, group.dimensions, values);
@@ -65,8 +71,7 @@ export class AlertOutput {
 
   /** On a batch, added tags become group tags. */
   groupOfBatch(group: Group, raised: Raised): Group {
-    const { levelTag, idTag } = this.#options;
-    if (levelTag === "" && idTag === "") return group;
+    if (this.keeps(group, "batch")) return group;
     const tags = { ...group.series.tags(), ...this.#tags(raised) };
     const tagNames = Object.keys(tags).sort(compareBytes);
     return this.#groups.find(

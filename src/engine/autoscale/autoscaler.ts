@@ -57,7 +57,6 @@ const EVENT_SHAPE = internShape(["new", "old"], ["int", "int"]);
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 
 export class Autoscaler extends ForwardingNode {
-  readonly wantsProgress: boolean;
   readonly #options: ScalingOptions;
   readonly #context: NodeContext;
   readonly #scaler: Scaler;
@@ -138,7 +137,7 @@ export class Autoscaler extends ForwardingNode {
     this.#queue.follow(() => this.out.barrier(group, ms, ns), { always: false });
   }
 
-  progress(group: Group, ms: number, ns: number): void {
+  override progress(group: Group | undefined, ms: number, ns: number): void {
     this.#queue.follow(() => this.out.progress?.(group, ms, ns), { always: false });
   }
 

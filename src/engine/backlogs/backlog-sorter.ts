@@ -329,7 +329,6 @@ function groupOf({ group, table }: Held): Group {
 
 class SortedInput extends ForwardingNode {
   readonly takesRuns: boolean;
-  readonly wantsProgress: boolean;
   readonly #sorter: BacklogSorter;
 
   constructor(edge: NodeInput, sorter: BacklogSorter) {
@@ -358,10 +357,11 @@ class SortedInput extends ForwardingNode {
     return nextTimeOf(this.out);
   }
 
-  progress(group: Group, ms: number, ns: number): void {
+  override progress(group: Group | undefined, ms: number, ns: number): void {
     const { out } = this;
     if (this.#sorter.isIdle) out.progress?.(group, ms, ns);
-    else this.#sorter.addSignal(out, group, ms, ns, (own) => out.progress?.(own, ms, ns));
+    else if (group !== undefined)
+      this.#sorter.addSignal(out, group, ms, ns, (own) => out.progress?.(own, ms, ns));
   }
 
   noData(group: Group, point: Point, fault: Fault): void {

@@ -91,10 +91,16 @@ export class TumblingWindow extends ForwardingNode {
     for (let i = 0; i < count; i++) sendPointOfRun(this, groups[i] as Group, points[i] as Point);
   }
 
-  readonly wantsProgress = true;
+  override wantsProgress = true;
+
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    if (group !== undefined) this.#closeIfDue(group, ms, ns);
+    if (this.feedsMerge)
+      this.passTime(group && this.#spans.get(group)?.size ? undefined : group, ms, ns);
+  }
 
   /** Emits a window that is due and deletes it. The group's next point opens a new window. */
-  progress(group: Group, ms: number, ns: number): void {
+  #closeIfDue(group: Group, ms: number, ns: number): void {
     const span = this.#spans.get(group);
     if (span === undefined || span.size === 0 || !isDue(span, ms, ns)) return;
     if (leavesPresent(span.latestMs, ms, this.#services)) return;
@@ -104,6 +110,7 @@ export class TumblingWindow extends ForwardingNode {
 
   /** Known only with a single group. With several, the next point could belong to any of them. */
   nextTime(): number {
+    if (this.feedsMerge) return Number.NEGATIVE_INFINITY;
     if (this.#spans.size === 0) return Number.POSITIVE_INFINITY;
     const { only } = this.#spans;
     if (only === undefined) return Number.NEGATIVE_INFINITY;

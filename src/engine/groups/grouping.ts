@@ -92,6 +92,14 @@ export class Grouping {
     return this.#table.ofSeries(series, this.#dimensionsOf(series, wanted));
   }
 
+  /** Returns the group of all points of `input`, or `undefined` if its tags do not determine that. */
+  containing({ dimensions, series }: Group): Group | undefined {
+    const { byName, tagNames } = this.#rule;
+    if (tagNames === "*" || (byName && !dimensions.byName)) return undefined;
+    const isKnown = tagNames.every((name) => dimensions.tagNames.includes(name));
+    return isKnown ? this.find(series, dimensions.byName) : undefined;
+  }
+
   #single(series: Series): Group {
     if (this.#only === undefined || this.#only.isOver) {
       this.#only = this.#table.find(series.name, NO_DIMENSIONS, []);

@@ -125,6 +125,10 @@ class Barrier extends ForwardingNode {
     this.#dropping = false;
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    this.passTime(group, ms, ns);
+  }
+
   override barrier(group: Group, ms: number, ns: number): void {
     if (!this.#accepts(group, ms, ns, false)) return;
     this.out.barrier(group, ms, ns);

@@ -153,6 +153,15 @@ class Combine extends ForwardingNode {
     if (held !== undefined) this.#combineAll(group, held);
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    const time = roundTime(ms, ns, this.#options.tolerance);
+    this.passTime(
+      group && this.#held.get(group)?.candidates.length ? undefined : group,
+      time.ms,
+      time.ns,
+    );
+  }
+
   override deleteGroup(group: Group): void {
     this.#lambdas.delete(group);
     this.#release(this.#held.get(group));

@@ -143,6 +143,11 @@ class Eval extends ImmediateNode {
     this.#faults.endBatch(group);
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    if (this.#options.tags.length === 0) super.progress(group, ms, ns);
+    else this.passTime(group && this.#changesGroup(group) ? undefined : group, ms, ns);
+  }
+
   override deleteGroup(group: Group): void {
     this.#last?.delete(group);
     if (this.#scope.delete(group)) this.out.deleteGroup(group);

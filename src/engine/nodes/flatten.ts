@@ -170,6 +170,15 @@ class Flatten extends ForwardingNode {
     this.out.barrier(group, ms, ns);
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    const time = roundTime(ms, ns, this.#options.tolerance);
+    this.passTime(
+      group && this.#pending.get(group)?.parts.length ? undefined : group,
+      time.ms,
+      time.ns,
+    );
+  }
+
   override deleteGroup(group: Group): void {
     if (this.#pending.delete(group)) this.out.deleteGroup(group);
   }

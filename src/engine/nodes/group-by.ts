@@ -127,6 +127,10 @@ class GroupBy extends ForwardingNode {
     this.out.barrier(group, ms, ns);
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    if (this.feedsMerge) this.passTime(group && this.#grouping.containing(group), ms, ns);
+  }
+
   endResult(ms: number, ns: number): void {
     this.#flush();
     this.out.endResult?.(ms, ns);

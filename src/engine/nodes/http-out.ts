@@ -76,6 +76,10 @@ class HttpOut extends ForwardingNode {
     this.out.point(group, point);
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    this.passTime(group, ms, ns);
+  }
+
   override beginBatch(group: Group, begin: BatchBegin): void {
     this.#name = begin.name;
     this.#points = [];

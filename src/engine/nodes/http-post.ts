@@ -164,6 +164,11 @@ class HttpPost extends BatchCollectingNode {
     });
   }
 
+  /** Progress must not overtake a point that waits for its response. */
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    if (this.#queue.waiting === 0) this.passTime(group, ms, ns);
+  }
+
   override barrier(group: Group, ms: number, ns: number): void {
     const taken = this.#queue.follow(() => this.out.barrier(group, ms, ns), { always: false });
     if (!taken) this.#dropped.value++;

@@ -166,11 +166,13 @@ class Input implements NodeInput {
     this.#groups.add(this.#source, group, ms, ns, { name: begin.name, points });
   }
 
+  readonly feedsMerge = true;
   readonly wantsProgress = true;
 
-  progress(group: Group, ms: number, ns: number): void {
+  progress(group: Group | undefined, ms: number, ns: number): void {
     const time = roundTime(ms, ns, this.#tolerance);
-    this.#groups.reach(this.#source, group, time.ms, time.ns);
+    if (group !== undefined) this.#groups.reach(this.#source, group, time.ms, time.ns);
+    if (this.#out.feedsMerge) this.#out.progress?.(undefined, time.ms, time.ns);
   }
 
   barrier(group: Group, ms: number, ns: number): void {

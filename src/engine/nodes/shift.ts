@@ -46,6 +46,11 @@ class Shift extends ForwardingNode {
     this.out.batchPoint(group, this.#moved(point));
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    const moved = addDuration(ms, ns, this.#by);
+    this.passTime(group, moved.ms, moved.ns);
+  }
+
   endResult(ms: number, ns: number): void {
     const moved = addDuration(ms, ns, this.#by);
     this.out.endResult?.(moved.ms, moved.ns);

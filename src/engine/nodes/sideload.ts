@@ -152,6 +152,10 @@ class Sideload extends ForwardingNode {
     this.out.batchPoint(group, this.#apply(point, this.#load(point.series)));
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    this.passTime(group && this.#changesGroup(group) ? undefined : group, ms, ns);
+  }
+
   endResult(ms: number, ns: number): void {
     this.out.endResult?.(ms, ns);
   }
@@ -231,9 +235,12 @@ class Sideload extends ForwardingNode {
   /**
    * Returns the output group, which differs from the input group if a `groupBy` tag has changed.
    */
+  #changesGroup({ dimensions }: Group): boolean {
+    return dimensions.tagNames.some((name) => this.#options.tags.has(name));
+  }
+
   #groupOf(group: Group, { series }: Point): Group {
-    const { tagNames } = group.dimensions;
-    if (!tagNames.some((name) => this.#options.tags.has(name))) return group;
+    if (!this.#changesGroup(group)) return group;
     const known = this.#regrouped.get(series);
     if (known?.from === group && !known.to.isOver) return known.to;
     const to = this.#groups.ofSeries(series, group.dimensions);

@@ -47,6 +47,10 @@ class Trickle extends ForwardingNode {
 
   override endBatch(): void {}
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    this.passTime(group, ms, ns);
+  }
+
   #named(series: Series): Series {
     if (series.name === this.#name && series.db === "" && series.rp === "") return series;
     const known = this.#series.get(series);

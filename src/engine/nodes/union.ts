@@ -180,6 +180,8 @@ class Union {
     source.lastMs = ms;
     source.lastNs = ns;
     while (this.#emitReady());
+    const reached = this.#out.feedsMerge ? this.#watermark() : undefined;
+    if (reached !== undefined) this.#out.progress?.(undefined, reached.ms, reached.ns);
   }
 
   /** Messages with a wrong time would block their input, so they are emitted out of order. */
@@ -399,9 +401,10 @@ class Input implements NodeInput {
     });
   }
 
+  readonly feedsMerge = true;
   readonly wantsProgress = true;
 
-  progress(_group: Group, ms: number, ns: number): void {
+  progress(_group: Group | undefined, ms: number, ns: number): void {
     this.#union.reach(this.#source, ms, ns);
   }
 

@@ -10,7 +10,7 @@ import { argument } from "../calls.ts";
 import { GroupLambda } from "../groups/group-lambdas.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import type { LastPoints } from "../points/last-points.ts";
-import { ImmediateNode, sendRun } from "../receiver.ts";
+import { type BatchBegin, ImmediateNode, sendRun } from "../receiver.ts";
 import { withReferences } from "../runtime/projection.ts";
 import { InputFaults } from "../status/input-faults.ts";
 import { faultOf } from "../status/series-faults.ts";
@@ -38,6 +38,8 @@ class Where extends ImmediateNode {
   readonly #last: LastPoints | undefined;
   /** Set after the first error. Points are then evaluated one by one, to follow their series. */
   #hasFailed = false;
+  /** The current batch, until one of its points has passed. */
+  #emptyBatch: BatchBegin | undefined = undefined;
   readonly #failed = (error: unknown): void => {
     this.#hasFailed = true;
     this.#context.error("error while evaluating expression", error);
@@ -81,13 +83,23 @@ class Where extends ImmediateNode {
     if (kept.count > 0) sendRun(this.out, group, kept.points, kept.count);
   }
 
+  override beginBatch(group: Group, begin: BatchBegin): void {
+    this.#emptyBatch = begin;
+    this.out.beginBatch(group, begin);
+  }
+
   override batchPoint(group: Group, point: Point): void {
-    if (this.#holds(group, point)) this.out.batchPoint(group, point);
+    if (!this.#holds(group, point)) return;
+    this.#emptyBatch = undefined;
+    this.out.batchPoint(group, point);
   }
 
   override endBatch(group: Group): void {
     this.out.endBatch(group);
     this.#faults.endBatch(group);
+    // Most nodes have no result for an empty batch.
+    const empty = this.#emptyBatch;
+    if (empty !== undefined) this.passTime(group, empty.tmaxMs, empty.tmaxNs);
   }
 
   override deleteGroup(group: Group): void {

@@ -151,6 +151,7 @@ class TimeWindow extends ForwardingNode {
       },
     });
     this.#minusPeriod = neg(options.period);
+    this.wantsProgress ||= this.#followsProgress;
   }
 
   override point(group: Group, point: Point): void {
@@ -170,14 +171,21 @@ class TimeWindow extends ForwardingNode {
   /**
    * Windows that emit on every point or use `fillPeriod` ignore the timestamps of filtered points.
    */
-  get wantsProgress(): boolean {
+  get #followsProgress(): boolean {
     return this.#options.every > 0 && !this.#options.fillPeriod;
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    if (group !== undefined) this.#emitIfDue(group, ms, ns);
+    if (!this.feedsMerge) return;
+    const isPending = group && this.#options.every > 0 && this.#spans.get(group)?.size;
+    this.passTime(isPending ? undefined : group, ms, ns);
+  }
+
   /** Emits a window that is due. An empty window is deleted, and the next point opens a new one. */
-  progress(group: Group, ms: number, ns: number): void {
+  #emitIfDue(group: Group, ms: number, ns: number): void {
     const span = this.#spans.get(group);
-    if (!this.wantsProgress || span === undefined) return;
+    if (!this.#followsProgress || span === undefined) return;
     if (compareTime(ms, ns, span.nextMs, span.nextNs) < 0) return;
     if (leavesPresent(span.latestMs, ms, this.#services)) return;
     if (this.#drop(span) > 0) this.#advance(group, span, ms, ns);
@@ -186,6 +194,7 @@ class TimeWindow extends ForwardingNode {
 
   /** Known only with a single group. With several, the next point could belong to any of them. */
   nextTime(): number {
+    if (this.feedsMerge) return Number.NEGATIVE_INFINITY;
     if (this.#spans.size === 0) return Number.POSITIVE_INFINITY;
     return this.#spans.only?.nextMs ?? Number.NEGATIVE_INFINITY;
   }
@@ -309,6 +318,10 @@ class CountWindow extends ForwardingNode {
     const outer = this.#closing.enter(tmaxMs);
     sendBatch(this.out, group, begin, points);
     this.#closing.pointMs = outer;
+  }
+
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    this.passTime(group, ms, ns);
   }
 
   override barrier(group: Group, ms: number, ns: number): void {

@@ -143,6 +143,12 @@ export abstract class BucketNode<R extends Reduction> extends ForwardingNode {
     this.endBatch(group);
   }
 
+  /** Filtered points close no bucket, because their senders' clocks may be ahead. */
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    const isOpen = group && this.#buckets.get(group)?.type !== undefined;
+    this.passTime(isOpen ? undefined : group, ms, ns);
+  }
+
   /** Not forwarded on a stream, where the last bucket is still open. */
   endResult(ms: number, ns: number): void {
     if (!this.#keepsPoints) this.out.endResult?.(ms, ns);

@@ -77,6 +77,10 @@ export class TransformNode extends ForwardingNode {
     if (result !== undefined) this.out.batchPoint(group, result);
   }
 
+  override progress(group: Group | undefined, ms: number, ns: number): void {
+    this.passTime(group, ms, ns);
+  }
+
   endResult(ms: number, ns: number): void {
     this.out.endResult?.(ms, ns);
   }
