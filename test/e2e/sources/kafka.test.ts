@@ -81,6 +81,7 @@ stream|from().measurement('m').groupBy('dc')|window().period(1m).every(10s)|mean
     const { code, stderr } = cli("kapacitor", "-url", url, "define", "dc", "-tick", script);
     expect(code).toBe(0);
     expect(stderr).toContain("window2 does not group by host");
-    expect(stderr).toContain("window2 is not aligned");
+    // A checkpoint keeps the phase of an unaligned window.
+    expect(stderr).not.toContain("aligned");
   });
 });
