@@ -24,6 +24,12 @@ test.each([
   ["an unreachable person is skipped even if the rota has no `next` delay", 870, 1],
   ["a rising level pages once, although the owners' clocks differ", 63, 3],
   ["an unacknowledged alert pages once, although the owners' clocks differ", 159, 3],
+  [
+    "a rising level of a reassigned alert pages once, although the owners' clocks differ",
+    110025,
+    3,
+  ],
+  ["unacknowledging a reassigned alert pages once, although the owners' clocks differ", 110027, 3],
   ["a rejected page in an earlier round does not escalate to the next person", 989, 3],
 ])("%s", (_, seed, members) => {
   expect(playMonth(randomPlan(seed, members)).violations).toEqual([]);
