@@ -9,7 +9,7 @@ import { hash52 } from "#lib/hash.ts";
 import type { Check, Outcome } from "./calls/check-tasks.ts";
 import { markOf } from "./evidence.ts";
 import type { Gap } from "./gap.ts";
-import { SILENT_AFTER_MS } from "./limits.ts";
+import { RESPONSE_WAIT_MS, SILENT_AFTER_MS } from "./limits.ts";
 import { isBehind, type PeerReplica, type Replica } from "./replica.ts";
 import type { Claim, Witness } from "./verdict.ts";
 
@@ -208,6 +208,9 @@ function copyOf(held: HeldEvent, peer: PeerReplica): "same" | "earlier" | undefi
 /** True if a timestamp has recurred here, and the peer may have missed that. */
 function hasOnlyEarlierCopy(held: HeldEvent, peer: PeerReplica): boolean {
   if (copyOf(held, peer) !== "earlier") return false;
+  // If the earlier copy came late here too, both are part of a backlog that the peer is done with.
+  const apartMs = (held.points[0]?.arrivedMs ?? 0) - (held.earlierCopyMs ?? 0);
+  if (lagOf(held, peer) > apartMs + RESPONSE_WAIT_MS) return false;
   return !hasGoneOn(held, peer) || peer.gap.toMs > (held.points[0]?.arrivedMs ?? 0);
 }
 

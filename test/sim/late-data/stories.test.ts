@@ -471,3 +471,6 @@ test.each(
     signs,
   ]);
 });
+
+test("a restarted member does not repeat a finished incident from the backlog of a second, equal agent", () =>
+  expect(compare(storyOf(7005, 3)).violations).toEqual([]));
