@@ -137,7 +137,10 @@ export class Sweeper {
         yield;
         if (record === undefined || record.isRemoved) continue;
         result.records++;
-        const isAboutToWake = reconciler.waitsForTick(record);
+        // A group's reminder collects its other records only when it is sent.
+        const isCollected =
+          record.isNotified && log.handler?.groups?.joinsReminders(record) === true;
+        const isAboutToWake = isCollected || reconciler.waitsForTick(record);
         if (reconciler.check(record) && !isAboutToWake) result.repaired++;
         this.#prune(record);
       }

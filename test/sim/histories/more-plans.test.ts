@@ -48,6 +48,19 @@ test.each([338, 386])(
 );
 
 test.each([
+  [5001, 3],
+  [110008, 2],
+  [5034, 2],
+  [110009, 3],
+])(
+  "an edit causes no more than the repeat or the needless recovery that the manual allows (seed %i)",
+  (seed, members) => {
+    expect(wrongHistories(seed, members)).toEqual([]);
+  },
+);
+
+test.each([
+  ["the periodic check does not report alerts that join their group's reminder", 5109, 2],
   ["an event that a handler has skipped is not left pending", 65, 1],
   ["the periodic check for lost notifications does not report one that is about to be sent", 29, 3],
 ])("%s", (_, seed, members) => {

@@ -97,6 +97,7 @@ function* duplicates(history: History): Iterable<string> {
   for (const [before, one] of pairs(history)) {
     if (before.level !== one.level || isInDoubt(history, before, one)) continue;
     if (before.tick === undefined || one.tick === undefined) continue;
+    if (isRestartedInFlight(history, before, one)) continue;
     // Queued events are matched when they are raised, so a kill between those times counts too.
     const raisedMs = [before.tick * TICK_MS, one.tick * TICK_MS] as const;
     if (handler.keep === "all" && history.had(["kill"], ...raisedMs)) continue;
@@ -164,6 +165,7 @@ function* strayRecoveries(history: History): Iterable<string> {
       const before = attempts[index - 1];
       if (one.level !== OK || (before !== undefined && before.level !== OK)) continue;
       if (one.group !== undefined && one.group.level !== lastGroupLevel(history, one)) continue;
+      if (before === undefined && wasResolvedAroundMove(history, one)) continue;
       if (!isInDoubt(history, before, one)) yield `${describe(one)} resolves nothing`;
     }
   }
@@ -249,6 +251,34 @@ function* pairs(history: History): Iterable<readonly [Notification, Notification
       yield [accepted[index] as Notification, one];
     }
   }
+}
+
+/**
+ * An edit of the script restarts the task on one member after another, and a request that is in flight
+ * meanwhile can be repeated by another member. See "Delivery is at least once" in docs/known-limits.md.
+ */
+function isRestartedInFlight(history: History, before: Notification, one: Notification): boolean {
+  const responseMs = before.fault === "slow" ? SLOW_RESPONSE_MS : 0;
+  return (
+    history.handler.isInline === true &&
+    before.member !== one.member &&
+    history.had(["edit", "move"], before.atMs - WRITE_MS, before.atMs + responseMs + WRITE_MS)
+  );
+}
+
+/**
+ * After a change of receiver in a cluster, the new one can get the recovery that was waiting for its
+ * group, or that of the next incident. The same entry of docs/known-limits.md allows that.
+ */
+function wasResolvedAroundMove(history: History, recovery: Notification): boolean {
+  const { episodes, handler, recording, series } = history;
+  if (recording.plan.members === 1 || handler.group === undefined) return false;
+  const beganTick =
+    series.levels.findLastIndex((level, i) => i < (recovery.tick ?? 0) - 1 && level === OK) + 1;
+  return episodes.some(
+    ({ atMs, kind }) =>
+      kind === "move" && atMs <= recovery.atMs && atMs >= (beganTick - 1) * TICK_MS,
+  );
 }
 
 /** After a failed request or a kill, the sender cannot know what the receiver has. */

@@ -206,10 +206,15 @@ export class Grouper {
 
   /** Starts a round of reminders. The group's other records stay due until they are sent too. */
   beginReminders(record: LogRecord): void {
-    const { repeatMs = 0 } = this.#deps;
     const group = this.groupOf(record);
-    if (group === undefined || this.repeatAtMs(record, repeatMs) === group.reminderAtMs) return;
-    group.reminderAtMs = this.#clock.now().ms;
+    if (group !== undefined && !this.joinsReminders(record))
+      group.reminderAtMs = this.#clock.now().ms;
+  }
+
+  /** True if the record is due because a round of reminders has begun in its group. */
+  joinsReminders(record: LogRecord): boolean {
+    const { repeatMs = 0 } = this.#deps;
+    return this.repeatAtMs(record, repeatMs) === this.groupOf(record)?.reminderAtMs;
   }
 
   enqueue(notification: Notification, record: LogRecord): void {
