@@ -8,6 +8,7 @@
 import type { AlertEvent } from "#alert/events/event.ts";
 import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { REDELIVERY_WINDOW_MS } from "#ownership/limits.ts";
 import { type AlertPlan, DATA_TIME, type RaisedEvent } from "./faults/alert-plan.ts";
 import { AlertProgram } from "./faults/alert-program.ts";
 import type { Stage } from "./faults/faults.ts";
@@ -26,6 +27,9 @@ interface Frame {
 }
 
 export class AlertRun {
+  /** The data time of each alert's newest event. */
+  readonly #newest = new Map<string, number>();
+  #keptUntil = 0;
   readonly plan: AlertPlan;
   readonly #frame: Frame;
   #world: World | undefined;
@@ -196,8 +200,16 @@ export class AlertRun {
       if (program?.ready !== true) return;
       const event = eventOf(raised);
       this.#checker.published(member, event);
+      this.#noteRaised(raised);
       program.publish(event);
     });
+  }
+
+  /** A member keeps an outdated event for a while, because its host's clock may have been set back. */
+  #noteRaised({ at, id, topic }: RaisedEvent): void {
+    const key = `${topic} ${id}`;
+    if (at >= (this.#newest.get(key) ?? 0)) this.#newest.set(key, at);
+    else this.#keptUntil = (this.#world?.clock.now ?? 0) + REDELIVERY_WINDOW_MS + 1_000;
   }
 
   faultBegins(fault: Fault): void {
@@ -260,6 +272,7 @@ export class AlertRun {
 
   /** E3 to E7 over everybody. */
   unsettled(stage: Stage): string | undefined {
+    if ((this.#world?.clock.now ?? 0) < this.#keptUntil) return "an outdated event is still kept";
     const inside = this.#inside(stage);
     return (
       this.#checker.lost(this.#members) ?? this.#checker.unequal(inside) ?? this.#crowded(inside)

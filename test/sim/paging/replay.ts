@@ -48,7 +48,7 @@ async function shrink(story, rule) {
     const run = await play(smaller);
     if (violationsOf(smaller, run).some((text) => text.startsWith(rule))) smallest = smaller;
   };
-  if (!story.setup.health)
+  if (!story.setup.health && !story.actions.some(({ kind }) => kind === "snapshot"))
     await attempt({ ...story, setup: { ...story.setup, members: 1, owners: 1 } });
   for (let i = story.actions.length - 1; i >= 0; i--)
     await attempt({ ...smallest, actions: smallest.actions.toSpliced(i, 1) });

@@ -1,9 +1,14 @@
 /** Compares a cluster's notifications with those of one server that gets every point. */
 
-import { levelName } from "#alert/level.ts";
+import { levelName, OK } from "#alert/level.ts";
 import type { Notification } from "../histories/receivers.ts";
+import { excusedPeriods, includes, overlap, type Period } from "./exceptions.ts";
 import type { Plan } from "./plan.ts";
 import { Play } from "./play.ts";
+import { unpunctualHistories } from "./punctuality.ts";
+
+/** Receivers must hear of an incident of this length, whatever the faults. */
+const LASTING_MS = 20_000;
 
 /** A history that differs from the reference server's. */
 export interface Difference {
@@ -12,6 +17,8 @@ export interface Difference {
   readonly untrue: number;
   /** True if the history ends at another level. */
   readonly isStuck: boolean;
+  /** The exceptions that excuse the whole difference, if any. */
+  readonly excuses: readonly string[];
   readonly text: string;
 }
 
@@ -31,20 +38,72 @@ export function compare(plan: Plan, play = new Play(plan)): Difference[] {
   if (expected.size === 0) throw new Error("the plan raises no alert");
   return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((key) => {
     const [wanted = [], got = []] = [expected.get(key), actual.get(key)];
-    const changes = changesOf(withoutRepeats(got, plan));
-    const references = [wanted, once.get(key) ?? []].map(changesOf);
-    // What looks like a repeat may be a level that has returned, so it counts as received.
-    const lost = Math.min(...references.map((one) => countMissing(one, changesOf(got))));
-    const untrue = Math.min(...references.map((one) => countMissing(changes, one)));
-    const isStuck = got.at(-1)?.level !== wanted.at(-1)?.level;
+    const references = [wanted, once.get(key) ?? []];
+    const countOutside = (periods: readonly Period[]) => {
+      const count = (some, all) => countMissing(changesOf(outside(some, periods)), changesOf(all));
+      // What looks like a repeat may be a level that has returned, so it counts as received.
+      const lost = Math.min(...references.map((one) => count(one, got)));
+      const untrue = Math.min(...references.map((one) => count(withoutRepeats(got, plan), one)));
+      return { lost, untrue };
+    };
+    const { lost, untrue } = countOutside([]);
+    const isStuck = (got.at(-1)?.level ?? OK) !== (wanted.at(-1)?.level ?? OK);
+    if (lost + untrue === 0 && !isStuck) return [];
+    const [receiver, host] = key.split(" ");
+    const id = receiver === "rota" ? plan.routed : receiver.replace(/-inline$/, "");
+    const task = plan.tasks.find((one) => one.id === id);
+    const periods = task === undefined ? [] : excusedPeriods(plan, task, host);
+    const rest = countOutside(periods);
+    const isExcused = rest.lost + rest.untrue === 0 && !isStuck && !missesIncident(wanted, got);
+    const excuses = isExcused ? [...new Set(periods.map(({ name }) => name))] : [];
     const text = `${key}\n  expected ${timeline(wanted)}\n  received ${timeline(got)}`;
-    return lost + untrue > 0 || isStuck ? { lost, untrue, isStuck, text } : [];
+    return { lost, untrue, isStuck, excuses, text };
   });
+}
+
+/** The differences that no exception excuses, and the reference server's own faults. */
+export function violations(plan: Plan, found = compare(plan)): string[] {
+  const unexcused = found
+    .filter(({ excuses }) => excuses.length === 0)
+    .toSorted((a, b) => Number(b.isStuck) - Number(a.isStuck) || b.lost - a.lost)
+    .map(
+      ({ isStuck, lost, text, untrue }) =>
+        `${lost} lost, ${untrue} false${isStuck ? ", stuck" : ""}: ${text}`,
+    );
+  return [...unpunctualHistories(referenceOf(plan)), ...unexcused];
 }
 
 /** Returns one description for each history with a lost, false or stuck level. */
 export function differences(plan: Plan, play = new Play(plan)): string[] {
   return compare(plan, play).map(({ text }) => text);
+}
+
+/** Leaves out the notifications of these periods, and the first one after each, which may only undo them. */
+function outside(history: readonly Notification[], periods: readonly Period[]): Notification[] {
+  const isInside = (one) =>
+    one !== undefined && periods.some((period) => includes(period, one.atMs));
+  return history.filter((one, i) => !isInside(one) && !isInside(history[i - 1]));
+}
+
+/** True if a lasting incident is sent neither while it lasts, nor afterwards with its own timestamps. */
+export function missesIncident(
+  wanted: readonly Notification[],
+  got: readonly Notification[],
+): boolean {
+  const isHeard = (incident) =>
+    incidentsOf(got).some(
+      (one) =>
+        overlap(one, incident) || (incident.tick <= one.tick && one.tick < incident.lastTick),
+    );
+  return incidentsOf(wanted).some((one) => one.toMs - one.fromMs >= LASTING_MS && !isHeard(one));
+}
+
+function incidentsOf(history: readonly Notification[]) {
+  return history.flatMap(({ atMs, level, tick }, i) => {
+    if (level === OK || (history[i - 1]?.level ?? OK) !== OK) return [];
+    const end = history.slice(i).find((one) => one.level === OK);
+    return { fromMs: atMs, toMs: end?.atMs ?? Infinity, tick, lastTick: end?.tick ?? Infinity };
+  });
 }
 
 /** Counts the levels of `wanted` that are not in the longest common subsequence. */

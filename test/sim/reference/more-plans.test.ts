@@ -2,15 +2,15 @@
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
-import { compare, differences } from "./compare.ts";
+import { compare, differences, violations } from "./compare.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
-import { backlogPlan, fleetPlan, randomPlan } from "./plan.ts";
+import { backlogPlan, fleetPlan, laggingPlan, randomPlan } from "./plan.ts";
 import { Play } from "./play.ts";
 
 test.each(seeds(1, 250))(
   "five members send the same alerts as a single server (seed %i)",
   (seed) => {
-    expect(differences(randomPlan(seed, 5))).toEqual([]);
+    expect(violations(randomPlan(seed, 5))).toEqual([]);
   },
 );
 
@@ -21,14 +21,14 @@ test("task state is not copied from a member that has just stopped getting data"
 test.each(seeds(2, 100))(
   "retried and reordered writes cause the same alerts as on a single server (seed %i)",
   (seed) => {
-    expect(differences(fleetPlan(seed, 2 + (seed % 2)))).toEqual([]);
+    expect(violations(fleetPlan(seed, 2 + (seed % 2)))).toEqual([]);
   },
 );
 
 test.each(seeds(1, 100))(
   "members that lag and restart send the same alerts as a single server (seed %i)",
   (seed) => {
-    expect(differences(backlogPlan(seed, 2 + (seed % 2)))).toEqual([]);
+    expect(violations(backlogPlan(seed, 2 + (seed % 2)))).toEqual([]);
   },
 );
 
@@ -98,11 +98,11 @@ test.each([11, 13, 23])(
 );
 
 test("a running task does not replace its state with a peer's less complete state", () => {
-  expect(differences(backlogPlan(302, 2))).toEqual([]);
+  expect(differences(laggingPlan(302, 2))).toEqual([]);
 });
 
 test("a restarted member does not copy state from a peer that is still processing buffered points", () => {
-  expect(differences(backlogPlan(306, 2))).toEqual([]);
+  expect(differences(laggingPlan(306, 2))).toEqual([]);
 });
 
 test("a restarted member does not repeat the level that a peer has sent meanwhile", () => {
@@ -148,6 +148,6 @@ test.each([
 ])(
   "a restarted member's alert is not overruled by a peer that has no data (seed %i)",
   (seed, members) => {
-    expect(differences(backlogPlan(seed, members))).toEqual([]);
+    expect(differences(laggingPlan(seed, members))).toEqual([]);
   },
 );

@@ -103,6 +103,12 @@ export interface Plan {
   readonly groupTiming?: string;
 }
 
+/** The points that a host really sends in a second. */
+export function sentBy({ sends, valueAt }: Plan, host: string, second: number): readonly Sent[] {
+  const points = sends?.(host, second) ?? [{ time: second, value: valueAt(host, second) }];
+  return points.filter(({ value }) => value !== undefined);
+}
+
 export const STREAM = "stream|from().measurement('m').groupBy('host')";
 export const THRESHOLDS = `|alert().warn(lambda: "v" > 0.55).crit(lambda: "v" > 1.45)`;
 
@@ -198,11 +204,18 @@ export function fleetPlan(seed: number, members: number): Plan {
   };
 }
 
+/** Like `laggingPlan`, but three seeds of four spare one member, as the delivery guarantee requires. */
+export function backlogPlan(seed: number, members: number): Plan {
+  const plan = laggingPlan(seed, members);
+  const spared = seed % 4 === 0 ? undefined : Math.floor(seed / 4) % members;
+  return { ...plan, faults: plan.faults.filter(({ member }) => member !== spared) };
+}
+
 /**
  * Members fall behind their agents, each by a different time, and restart meanwhile. Every member
  * gets every point in the end.
  */
-export function backlogPlan(seed: number, members: number): Plan {
+export function laggingPlan(seed: number, members: number): Plan {
   const plan = randomPlan(seed, members);
   const random = new SeededRandom(seed ^ 0x51ed270b);
   const draw: Draw = (min, max) => min + random.below(max - min + 1);
@@ -238,7 +251,7 @@ export function backlogPlan(seed: number, members: number): Plan {
  * stops, so the rules about silence must stay quiet. Three rules combine all hosts.
  */
 export function overloadPlan(seed: number, members: number): Plan {
-  const plan = backlogPlan(seed, members);
+  const plan = laggingPlan(seed, members);
   const random = new SeededRandom(seed ^ 0x1b873593);
   const agents = [...HOSTS, "d", "e", "f", "g", "h", "i"].map((host) => [host]);
   // Each agent writes two lines per second.

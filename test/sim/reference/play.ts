@@ -9,7 +9,7 @@ import type { SimMember } from "../world/sim-member.ts";
 import { Output } from "./agent.ts";
 import { databases } from "./databases.ts";
 import { KafkaSite } from "./kafka-site.ts";
-import { type Fault, HOSTS, type Plan } from "./plan.ts";
+import { type Fault, HOSTS, type Plan, sentBy } from "./plan.ts";
 import { SlowInput } from "./slow-input.ts";
 
 /** The virtual time at which the tasks are defined, and second 0 of the data begins. */
@@ -140,20 +140,12 @@ export class Play {
   }
 
   #feed(second: number): void {
-    const {
-      valueAt,
-      sends = (host) => [{ time: second, value: valueAt(host, second) }],
-      gets = () => true,
-      lagMs = () => 0,
-      agents = [HOSTS],
-      isBuffered,
-    } = this.#plan;
+    const { gets = () => true, lagMs = () => 0, agents = [HOSTS], isBuffered } = this.#plan;
     const { clock, members, random } = this.sim;
     const sent = agents
       .flat()
-      .flatMap((host) => sends(host, second).map((point) => ({ host, ...point })));
-    const points = sent.flatMap(({ host, value, time: seconds }) => {
-      if (value === undefined) return [];
+      .flatMap((host) => sentBy(this.#plan, host, second).map((point) => ({ host, ...point })));
+    const points = sent.map(({ host, value, time: seconds }) => {
       const time = EPOCH_MS + 1_000 * seconds;
       const total = (this.#totals.get(host) ?? 0) + value;
       this.#totals.set(host, total);

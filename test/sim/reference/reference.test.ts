@@ -3,12 +3,12 @@
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
-import { differences } from "./compare.ts";
+import { violations } from "./compare.ts";
 import { randomPlan } from "./plan.ts";
 
 test.each(repeats(seeds(3, 250), 2))(
   "three members send the same alerts as a single server (seed %i)",
   (seed) => {
-    expect(differences(randomPlan(seed, 3))).toEqual([]);
+    expect(violations(randomPlan(seed, 3))).toEqual([]);
   },
 );

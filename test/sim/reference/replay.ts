@@ -1,7 +1,7 @@
 /** The plans that are compared with a reference server, for `./scripts/sim`. */
 
 import type { SimPlan } from "../sim-plan.ts";
-import { compare } from "./compare.ts";
+import { compare, violations } from "./compare.ts";
 import { kafkaPlan } from "./kafka-plan.ts";
 import { movesPlan, visitsPlan } from "./moves-plan.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
@@ -33,6 +33,7 @@ function simPlan(
   members: readonly number[],
   description: string,
 ): SimPlan {
+  const excused = new Map<string, number>();
   return {
     name: `reference/${name}`,
     description,
@@ -42,13 +43,17 @@ function simPlan(
       const whole = planOf(seed, members);
       const plan = flags.has("--shrink") ? shrink(whole) : whole;
       if (isVerbose) show(plan);
-      const wrong = compare(plan, new Play(plan, flags.has("--log") ? logOf : undefined));
-      return wrong
-        .toSorted((a, b) => Number(b.isStuck) - Number(a.isStuck) || b.lost - a.lost)
-        .map(
-          ({ isStuck, lost, text, untrue }) =>
-            `${lost} lost, ${untrue} false${isStuck ? ", stuck" : ""}: ${text}`,
-        );
+      const found = compare(plan, new Play(plan, flags.has("--log") ? logOf : undefined));
+      for (const { excuses, text } of isVerbose ? found : [])
+        if (excuses.length > 0) console.log(`Excused, because ${excuses.join(", and ")}: ${text}`);
+      for (const name of new Set(found.flatMap(({ excuses }) => excuses)))
+        excused.set(name, (excused.get(name) ?? 0) + 1);
+      return violations(plan, found);
+    },
+    summarize() {
+      for (const [name, count] of excused)
+        console.log(`${count} seeds needed the exception: ${name}`);
+      return [];
     },
   };
 }

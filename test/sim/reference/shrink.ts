@@ -17,7 +17,7 @@ export function shrink(plan: Plan): Plan {
 
 function fails(plan: Plan): boolean {
   try {
-    return compare(plan).length > 0;
+    return compare(plan).some(({ excuses }) => excuses.length === 0);
   } catch {
     // The remaining tasks raise no alert, or an edit has lost its task.
     return false;
