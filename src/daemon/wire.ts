@@ -17,7 +17,7 @@ import type { WriteChunk } from "#engine/ports.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import { DuplicateMembers, duplicateMembers } from "#health/doctor/duplicate-members.ts";
-import { Readiness } from "#health/readiness.ts";
+import { ReadyProbe } from "#health/ready-probe.ts";
 import type { HttpServices } from "#http/services.ts";
 import { serverTls } from "#http/tls.ts";
 import { openPointInputs } from "#ingest/inputs/point-inputs.ts";
@@ -58,7 +58,7 @@ export interface Wired {
   readonly subscriptions: Subscriptions;
   /** Set if `[load]` is enabled. The directory has not been loaded yet. */
   readonly load: LoadDirectory | undefined;
-  readonly readiness: Pick<Readiness, "markStarted">;
+  readonly readiness: Pick<ReadyProbe, "markStarted">;
   readonly sideloads: HttpServices["sideloads"];
   readonly overrides: ConfigService;
   /** Receives the settings that need a restart, for the doctor. */
@@ -160,7 +160,7 @@ export async function wire(
   const scrapers = await openScrapers(base.overrides, inputParts, closers);
   for (const input of [udp, inputs, scrapers]) registry.statistics.push(() => input.statistics());
   const load = openLoad(base, tasks, closers);
-  const readiness = new Readiness({
+  const readiness = new ReadyProbe({
     membership,
     // A rollout swaps the second Alertmanager only when the first replacement is ready.
     isWaitingToJoin: () => role === undefined && membership.autoJoin?.isWaiting === true,

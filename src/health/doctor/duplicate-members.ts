@@ -13,7 +13,7 @@ import { Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
-import { DUPLICATE_IDENTITY } from "../readiness.ts";
+import { DUPLICATE_IDENTITY } from "../ready-probe.ts";
 import type { Problem } from "./report.ts";
 
 /** `address` and `otherAddress` are those of the APIs of the older and the newer process. */

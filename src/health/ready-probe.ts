@@ -16,7 +16,7 @@ const DOWN_MEMBERS_TRIED = 3;
 /** Other members look for this text, so it must not change. */
 export const DUPLICATE_IDENTITY = "another process has this member's identity";
 
-export interface ReadinessDeps {
+export interface ReadyProbeDeps {
   readonly membership: Pick<Membership, "view" | "onChange">;
   /** True if this member was removed from its cluster. */
   isSuspended(): boolean;
@@ -35,8 +35,8 @@ export interface ReadinessDeps {
   tasksStarted(): Promise<void>;
 }
 
-export class Readiness {
-  readonly #deps: ReadinessDeps;
+export class ReadyProbe {
+  readonly #deps: ReadyProbeDeps;
   #state: "starting" | "started" | "closed" = "starting";
   /** The cluster whose definitions this member has. */
   #caughtUpIn = "";
@@ -44,7 +44,7 @@ export class Readiness {
   #readyIn = "";
   #isCatchingUp = false;
 
-  constructor(deps: ReadinessDeps) {
+  constructor(deps: ReadyProbeDeps) {
     this.#deps = deps;
     deps.membership.onChange(() => void this.#catchUp());
     void this.#catchUp();

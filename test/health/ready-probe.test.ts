@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Readiness } from "#health/readiness.ts";
+import { ReadyProbe } from "#health/ready-probe.ts";
 
 const turn = () => new Promise(setImmediate);
 
@@ -18,7 +18,7 @@ function open(others, more = {}) {
     return turn();
   };
   world.see(others);
-  world.readiness = new Readiness({
+  world.readiness = new ReadyProbe({
     membership: { view: () => view, onChange: (listener) => (changed = listener) },
     isSuspended: () => false,
     isWaitingToJoin: () => false,
