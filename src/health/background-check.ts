@@ -2,11 +2,11 @@
 
 import type { HealthIssue } from "./health-issue.ts";
 
-export function inBackground(
+export function inBackground<Issue extends HealthIssue>(
   intervalMs: number,
-  check: () => Promise<readonly HealthIssue[]>,
-): (nowMs: number, isOutdated?: boolean) => readonly HealthIssue[] {
-  let issues: readonly HealthIssue[] = [];
+  check: () => Promise<readonly Issue[]>,
+): (nowMs: number, isOutdated?: boolean) => readonly Issue[] {
+  let issues: readonly Issue[] = [];
   let dueMs = Number.NEGATIVE_INFINITY;
   const refresh = async (nowMs: number): Promise<void> => {
     dueMs = Number.POSITIVE_INFINITY;

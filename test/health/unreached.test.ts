@@ -82,6 +82,22 @@ describe("the daily summary", () => {
     expect(messageWith(true)).toBe("Daily summary of what has notified nobody");
   });
 
+  test("lists a resolved rule whose name is part of a firing rule's name", () => {
+    const site = start('{matchers: [alertname =~ "disk.*"], receiver: "null"}');
+    site.fireAll([critical("disk-inodes")]);
+    site.sim.run(3_000);
+    const why = "the receiver null notifies nobody";
+    const resolved = ["disk", "disk-inodes"].map((rule) => ({ rule, why, endedMs: 0 }));
+    const items = site.call(async ({ clock, cluster }) => {
+      const firing = await unreachedCheck(cluster, dayLater(clock), true).check();
+      return withResolved(firing, resolved)[0].items;
+    });
+    expect(items).toEqual([
+      `disk-inodes has 1 critical alert: ${why}`,
+      `disk had a critical alert that has ended: ${why}`,
+    ]);
+  });
+
   test.each([1, 3])("on %i members names each cause, also after a restart", (members) => {
     const site = start(
       `{matchers: [alertname = Dropped], receiver: "null"}, {matchers: [alertname = Paged], receiver: pager},

@@ -66,13 +66,18 @@ interface Unsent {
   readonly startMs: number;
 }
 
+export interface Summary extends HealthIssue {
+  /** The rules and causes that its items name. */
+  readonly causes: readonly Pick<UnreachedRule, "rule" | "why">[];
+}
+
 /** Adds the rules whose alerts have ended to the summary of the firing ones. */
 export function withResolved(
-  [firing]: readonly HealthIssue[],
+  [firing]: readonly Summary[],
   resolved: readonly UnreachedRule[],
 ): readonly HealthIssue[] {
   const ended = resolved.filter(
-    ({ rule, why }) => !firing?.items?.some((item) => item.includes(rule) && item.includes(why)),
+    ({ rule, why }) => !firing?.causes.some((one) => one.rule === rule && one.why === why),
   );
   return summaryOf(
     [
@@ -121,7 +126,7 @@ export class UnreachedCheck {
   }
 
   /** Alerts of less than a day are listed only beside older or resolved ones. */
-  async check(hasResolved = false): Promise<readonly HealthIssue[]> {
+  async check(hasResolved = false): Promise<readonly Summary[]> {
     const { clock, coversDay, reports } = this.#deps;
     const reach = reports.reach();
     const slice = new TimeSlice(clock);
@@ -144,15 +149,19 @@ export class UnreachedCheck {
     });
     if (!isNeeded) return [];
     // The inhibiting alert can differ for each alert, so a rule's first cause stands for the rest.
-    const ofAlerts = [...Map.groupBy(found, ({ rule }) => rule)].map(([rule, own]) => {
+    const causes = [...Map.groupBy(found, ({ rule }) => rule)].map(([rule, own]) => {
       const { why } = own.reduce((a, b) => (a.id <= b.id ? a : b));
-      return `${rule} has ${own.length} critical alert${own.length === 1 ? "" : "s"}: ${why}`;
+      return { rule, why, count: own.length };
     });
+    const ofAlerts = causes.map(
+      ({ count, rule, why }) =>
+        `${rule} has ${count} critical alert${count === 1 ? "" : "s"}: ${why}`,
+    );
     return summaryOf(
       [...ofAlerts, ...disabled.map((id) => `${id} is disabled`)],
       [...found.map(({ rule }) => rule), ...disabled],
       coversDay ? MESSAGE : `${MESSAGE} for a day`,
-    );
+    ).map((issue) => ({ ...issue, causes }));
   }
 
   /** Returns the critical alerts that began before this time, and that no receiver has got. */
