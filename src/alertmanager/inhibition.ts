@@ -82,7 +82,7 @@ export class InhibitionIndex {
   }
 
   /** Returns the first accepted alert that a rule makes a source for these labels. */
-  find(labels: Labels, accepts: (id: string) => boolean): Inhibitor | undefined {
+  find(labels: Labels, accepts: (id: string, rule: InhibitRule) => boolean): Inhibitor | undefined {
     for (const { rule, sources, twoSided } of this.#rules) {
       if (sources.size + twoSided.size === 0 || !matchesAll(rule.target, labels)) continue;
       const key = equalKey(rule, labels);
@@ -90,7 +90,7 @@ export class InhibitionIndex {
       for (const index of matchesAll(rule.source, labels) ? [sources] : [sources, twoSided]) {
         for (const alerts of [index.get(key), index.get(teamKey)]) {
           for (const [id, source] of alerts ?? []) {
-            if (accepts(id)) return { id, labels: source, rule };
+            if (accepts(id, rule)) return { id, labels: source, rule };
           }
         }
       }

@@ -10,10 +10,19 @@ const origin = { kind: oneOf(["rule", "source", "check-in"]), name: string() };
 export const AlertOrigin = named("AlertOrigin", origin);
 export type AlertOrigin = Static<typeof AlertOrigin>;
 
+export const ReadinessPlace = named("ReadinessPlace", {
+  page: oneOf(["routes", "handlers", "silences", "oncall", "rota", "person", "cluster"]),
+  id: optional(string()),
+});
+export type ReadinessPlace = Static<typeof ReadinessPlace>;
+
 export const ReadinessFinding = named("ReadinessFinding", {
   area: oneOf(["rules", "people", "data", "receivers", "server"]),
   problem: string(),
   advice: string(),
+  subject: optional(string("The members that are affected. `problem` joins it with `cause`.")),
+  cause: optional(string()),
+  place: optional(ReadinessPlace),
   origins: optional(list(AlertOrigin, "The rules, sources and check-ins that are affected.")),
   person: optional(string("The ID of the person who is affected.")),
 });
@@ -23,6 +32,20 @@ export const ReadinessRule = named("ReadinessRule", {
   ...origin,
   wakes: oneOf([...WAKES, "never-critical"]),
   results: list(string(), "What its critical alerts do, with the worst result first."),
+  routes: optional(list(string(), "The receivers and handlers that get its critical alerts.")),
+  woken: optional(list(string(), "Whom they wake now.")),
+  data: optional(
+    oneOf([
+      "working",
+      "never-had-data",
+      "lost-data",
+      "failing",
+      "disabled",
+      "unknown",
+      "not-checked",
+    ]),
+  ),
+  "data-reason": optional(string()),
 });
 export type ReadinessRule = Static<typeof ReadinessRule>;
 

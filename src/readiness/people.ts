@@ -72,14 +72,28 @@ export async function reportPeople({
     const advice = late
       ? `use their ${methodName(late)} for critical alerts, and after at most 5m`
       : ringingAdvice([person], oncall);
-    return [{ area: "people", problem, advice, person: person.id }];
+    return [
+      {
+        area: "people",
+        problem,
+        advice,
+        person: person.id,
+        place: { page: "person", id: person.id },
+      },
+    ];
   });
   const information = people
     .filter(({ wakes }) => wakes === "unknown")
     .map(({ id, methods, name }): ReadinessFinding => {
       const names = methods.flatMap((one) => (one.wakes === "unknown" ? one.name : []));
       const problem = `the server cannot tell whether ${names.join(" or ")} wakes ${name}`;
-      return { area: "people", problem, advice: "send them a test notification", person: id };
+      return {
+        area: "people",
+        problem,
+        advice: "send them a test notification",
+        person: id,
+        place: { page: "person", id },
+      };
     });
   return { people, findings, information };
 }

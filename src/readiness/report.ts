@@ -1,27 +1,41 @@
 /** Answers whether a critical alert will wake somebody, from the doctor's report and the definitions. */
 
+import { INFO } from "#alert/level.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Readiness, ReadinessFinding } from "#api/readiness.ts";
 import { INFORMATIONAL_CHECKS } from "#domain/doctor-checks.ts";
 import type { DoctorReport, Problem } from "#health/doctor/report.ts";
+import { heartbeatFindings } from "./heartbeat.ts";
 import { reportPeople } from "./people.ts";
 import type { ReadinessDeps, VisibleTokens } from "./ports.ts";
 import { reportRules } from "./rules.ts";
-import { dataInformation, receiverFindings, serverFacts, serverFindings } from "./server.ts";
+import {
+  backupInformation,
+  dataInformation,
+  receiverFindings,
+  serverFacts,
+  serverFindings,
+} from "./server.ts";
 
 export async function readinessOf(
   { members, notes = [], open = [], problems }: DoctorReport,
   tokens: VisibleTokens,
   deps: ReadinessDeps,
 ): Promise<Readiness> {
-  const [rules, people] = await Promise.all([reportRules(deps, tokens), reportPeople(deps)]);
+  const firing = (await deps.topicReads.events(RULES_TOPIC, INFO)) ?? [];
+  const [rules, people] = await Promise.all([
+    reportRules(deps, tokens, firing),
+    reportPeople(deps),
+  ]);
   const nowMs = deps.clock.now().ms;
   // A gap in a rota does not fail `doctor`, but it is a time at which nobody is woken.
   const isOfRota = ({ check }: Problem): boolean => check === "rota";
   const isInformation = (one: Problem): boolean =>
     INFORMATIONAL_CHECKS.has(one.check) && !isOfRota(one);
+  const isHarmless = ({ mayBeIntended, past }: Problem): boolean => Boolean(past || mayBeIntended);
   const found = [
     ...problems.filter((one) => !isInformation(one)),
-    ...notes.filter(({ past }) => !past),
+    ...notes.filter((one) => !isHarmless(one)),
   ];
   const findings = [
     ...receiverFindings(members),
@@ -29,6 +43,7 @@ export async function readinessOf(
     ...found.filter(isOfRota).map(findingOf),
     ...people.findings,
     ...found.filter((one) => !isOfRota(one)).map(findingOf),
+    ...heartbeatFindings(members, firing, deps),
     ...serverFindings(members, nowMs),
     ...open.map(openFinding),
   ];
@@ -39,7 +54,8 @@ export async function readinessOf(
       ...dataInformation(members, rules.readDbrps),
       ...rules.information,
       ...people.information,
-      ...[...problems.filter(isInformation), ...notes.filter(({ past }) => past)].map(findingOf),
+      ...backupInformation(members),
+      ...[...problems.filter(isInformation), ...notes.filter(isHarmless)].map(findingOf),
     ],
     rules: rules.rules,
     people: people.people,
@@ -49,10 +65,18 @@ export async function readinessOf(
 
 /** Names the members, which `doctor` shows in columns of their own. */
 export function findingOf({ advice, check, from, problem, to }: Problem): ReadinessFinding {
-  const text = problem.replace(/^it (?=[a-z])/, `${to} `);
-  const named = to === "all" || text.includes(to) ? text : `${to}: ${text}`;
-  const reporter = from === "all" || from === to ? "" : ` (reported by ${from})`;
-  return { area: check === "rota" ? "people" : "server", problem: named + reporter, advice };
+  const cause = from === "all" || from === to ? problem : `${problem} (reported by ${from})`;
+  if (check === "rota")
+    return { area: "people", problem: cause, advice, place: { page: "oncall" } };
+  if (to === "all") return { area: "server", problem: cause, advice };
+  return {
+    area: "server",
+    problem: `${to}: ${cause}`,
+    subject: to,
+    cause,
+    advice,
+    place: { page: "cluster" },
+  };
 }
 
 function openFinding(member: string): ReadinessFinding {

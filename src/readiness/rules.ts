@@ -1,15 +1,19 @@
 /** Reports whom the critical alerts of each rule, alert source and check-in wake. */
 
+import type { EventState } from "#alert/events/event.ts";
 import type { AlertOrigin, ReadinessFinding, ReadinessRule } from "#api/readiness.ts";
 import { WAKES } from "#domain/waking.ts";
 import { few } from "#health/doctor/few.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { formatDbrp } from "#model/dbrp.ts";
+import { inhibitionOf } from "#routes/inhibition.ts";
 import { CHECKED_INPUTS_MAX } from "./limits.ts";
+import type { Note } from "./outcome.ts";
 import type { ReadinessDeps, VisibleTokens } from "./ports.ts";
 import { type Sampled, sampleCheckIns, sampleRule, sampleSources } from "./samples.ts";
 import { SeenLabels } from "./seen-labels.ts";
+import { postedSeverities, severityInformation, type UsedSeverity } from "./severities.ts";
 import { type Verdict, Verdicts } from "./verdicts.ts";
 
 export interface RuleReport {
@@ -32,12 +36,22 @@ const DISABLED: Verdict = {
   isIntended: true,
 };
 
-export async function reportRules(deps: ReadinessDeps, tokens: VisibleTokens): Promise<RuleReport> {
+/** `firing` has the alerts of Prometheus rules and of other tools. */
+export async function reportRules(
+  deps: ReadinessDeps,
+  tokens: VisibleTokens,
+  firing: readonly EventState[],
+): Promise<RuleReport> {
   const slice = new TimeSlice(deps.clock);
   const seen = await SeenLabels.read(deps, slice);
-  const verdicts = new Verdicts(deps, seen.names);
+  const verdicts = new Verdicts(deps, seen.names, await inhibitionOf(deps));
   const [rules, results]: [ReadinessRule[], Result[]] = [[], []];
-  const add = async ({ kind, name, samples }: Sampled, isDisabled = false): Promise<void> => {
+  const notes: (Note & AlertOrigin)[] = [];
+  const severities: UsedSeverity[] = [...postedSeverities(firing)];
+  const add = async (
+    { kind, name, samples, severity }: Sampled,
+    isDisabled = false,
+  ): Promise<void> => {
     const all = await slice.map(samples, (sample) => ({
       ...(isDisabled ? DISABLED : verdicts.of(sample)),
       labels: Object.entries(isDisabled ? {} : sample.labels)
@@ -48,7 +62,18 @@ export async function reportRules(deps: ReadinessDeps, tokens: VisibleTokens): P
     const own = merged(all).map((one) => ({ ...one, kind, name }));
     results.push(...own.filter(({ wakes }) => wakes !== "yes"));
     const texts = own.map(({ labels, text }) => `${subjectOf(labels)} ${text}`);
-    rules.push({ kind, name, wakes: own[0]?.wakes ?? "never-critical", results: texts });
+    rules.push({
+      kind,
+      name,
+      wakes: own[0]?.wakes ?? "never-critical",
+      results: texts,
+      routes: [...new Set(all.flatMap(({ routes = [] }) => routes))],
+      woken: [...new Set(all.flatMap(({ wakes, woken }) => (wakes === "yes" && woken) || []))],
+      ...(kind === "rule" && { data: isDisabled ? "disabled" : "not-checked" }),
+    });
+    const ownNotes = new Map(all.flatMap((one) => one.notes ?? []).map((one) => [one.text, one]));
+    for (const note of ownNotes.values()) notes.push({ ...note, kind, name });
+    if (severity !== undefined && !isDisabled) severities.push({ kind, name, severity });
     await slice.yieldIfDue();
   };
   const readDbrps = new Set<string>();
@@ -60,13 +85,16 @@ export async function reportRules(deps: ReadinessDeps, tokens: VisibleTokens): P
     }
   for (const sampled of [...sampleSources(seen, tokens, deps), ...sampleCheckIns(deps)])
     await add(sampled);
-  const isFinding = ({ isIntended, wakes }: Result): boolean => wakes === "no" && !isIntended;
+  const remarks = [...results.map(remarkOf), ...notes];
   return {
     rules: (await withInputs(rules, deps)).sort(
       (a, b) => rankOf(a) - rankOf(b) || compareBytes(a.name, b.name),
     ),
-    findings: byCause(results.filter(isFinding)),
-    information: byCause(results.filter((one) => !isFinding(one))),
+    findings: byCause(remarks.filter(({ isInformation }) => !isInformation)),
+    information: [
+      ...byCause(remarks.filter(({ isInformation }) => isInformation)),
+      ...severityInformation(severities, deps),
+    ],
     readDbrps,
   };
 }
@@ -76,17 +104,25 @@ async function withInputs(
   rules: readonly ReadinessRule[],
   { clusterTasks }: ReadinessDeps,
 ): Promise<ReadinessRule[]> {
-  const isWaking = ({ kind, wakes }: ReadinessRule): boolean => kind === "rule" && wakes === "yes";
-  const tasks = rules
-    .filter(isWaking)
+  // The limit goes to the rules that would otherwise get a tick first.
+  const byWakes = Object.groupBy(
+    rules.filter(({ data }) => data === "not-checked"),
+    ({ wakes }) => wakes,
+  );
+  const tasks = (["yes", "unknown", "no", "never-critical"] as const)
+    .flatMap((wakes) => byWakes[wakes] ?? [])
     .slice(0, CHECKED_INPUTS_MAX)
     .map(({ name }) => name);
   const statuses = tasks.length === 0 ? [] : await clusterTasks.ruleStatus({ tasks, examples: 0 });
   const inputs = new Map(statuses.map(({ input, task }) => [task, input]));
-  return rules.map((rule) => {
-    const input = isWaking(rule) ? inputs.get(rule.name) : undefined;
-    if (input === undefined || input.state === "working") return rule;
-    const doubt = `the rule may not be able to fire: ${input.reason}`;
+  return rules.map((given) => {
+    const input = given.kind === "rule" ? inputs.get(given.name) : undefined;
+    if (input === undefined) return given;
+    const { reason, state = "unknown" } = input;
+    if (state === "working") return { ...given, data: state };
+    const rule: ReadinessRule = { ...given, data: state, "data-reason": reason };
+    if (rule.wakes !== "yes") return rule;
+    const doubt = `the rule may not be able to fire: ${reason}`;
     return { ...rule, wakes: "unknown", results: [doubt, ...rule.results] };
   });
 }
@@ -110,13 +146,34 @@ function merged<T extends Verdict & Pick<Result, "labels">>(all: readonly T[]): 
     .sort((a, b) => rankOf(a) - rankOf(b));
 }
 
+function remarkOf({
+  advice,
+  isIntended,
+  kind,
+  labels,
+  name,
+  place,
+  text,
+  wakes,
+}: Result): Note & AlertOrigin {
+  const isInformation = wakes !== "no" || isIntended === true;
+  return {
+    kind,
+    name,
+    advice,
+    isInformation,
+    text: `${subjectOf(labels)} ${text}`,
+    ...(place && { place }),
+  };
+}
+
 /** One mistake in the routes can affect thousands of rules, so they share a finding. */
-function byCause(results: readonly Result[]): readonly ReadinessFinding[] {
-  const groups = Map.groupBy(results, ({ labels, text }) => `${subjectOf(labels)} ${text}`);
-  return [...groups].map(([problem, all]) => ({
+function byCause(remarks: readonly (Note & AlertOrigin)[]): readonly ReadinessFinding[] {
+  return [...Map.groupBy(remarks, ({ text }) => text)].map(([problem, all]) => ({
     area: "rules",
     problem,
     advice: all[0]?.advice ?? "",
+    ...(all[0]?.place && { place: all[0].place }),
     origins: all.map(({ kind, name }) => ({ kind, name })),
   }));
 }

@@ -27,6 +27,8 @@ export interface Sample extends LabelSet, Pick<AlertTarget, "handlerCalls" | "ta
 export interface Sampled extends AlertOrigin {
   /** Empty if it is never critical. */
   readonly samples: readonly Sample[];
+  /** The `severity` label of a Prometheus rule that only warns. */
+  readonly severity?: string | undefined;
 }
 
 /** Returns `undefined` for a task without an alert node. */
@@ -60,7 +62,11 @@ export function sampleRule(
       };
     }),
   );
-  return { kind: "rule", name: task.id, samples };
+  const severity =
+    critical.length === 0
+      ? targets.find(({ tags }) => "alertname" in tags)?.tags["severity"]
+      : undefined;
+  return { kind: "rule", name: task.id, samples, severity };
 }
 
 export function sampleCheckIns({ checkIns, receivedAlerts }: ReadinessDeps): readonly Sampled[] {

@@ -44,9 +44,16 @@ export class SeenLabels {
     const matchers = [...(routes.config ? allRoutes(routes.config.route) : [])]
       .flatMap((route) => route.matchers)
       .map((matcher) => (matcher instanceof LevelMatcher ? "severity" : matcher.name));
+    const inhibited = (routes.config?.inhibitRules ?? [])
+      .flatMap(({ equal, target }) => (equal.length === 0 ? target : []))
+      .map(({ name }) => name);
     const conditions = handlers.topics().flatMap((topic) => handlers.list(topic));
     this.names = [
-      ...new Set([...matchers, ...conditions.flatMap(({ match }) => referencesIn(match))]),
+      ...new Set([
+        ...matchers,
+        ...inhibited,
+        ...conditions.flatMap(({ match }) => referencesIn(match)),
+      ]),
     ];
     this.alerts = Map.groupBy(alerts, ({ taskName }) => taskName);
     this.#deps = deps;

@@ -1,4 +1,4 @@
-/** Reports on the members, their receivers and data, backups, the heartbeat, and what expires. */
+/** Reports on the members, their receivers and data, backups, links, and what expires. */
 
 import type { ReadinessFinding, ServerFact } from "#api/readiness.ts";
 import { BACKUP_DAYS } from "#health/doctor/production.ts";
@@ -15,7 +15,11 @@ export function receiverFindings(members: Members): readonly ReadinessFinding[] 
   const problems = new Set(members.flatMap(({ setup }) => setup?.status?.receivers ?? []));
   const advice =
     "check the service and the network path to it, including proxies, and then test it";
-  return [...problems].map((problem) => ({ area: "receivers", problem, advice }));
+  return [...problems].map((problem) => ({
+    area: "receivers",
+    problem,
+    advice,
+  }));
 }
 
 /** It is information, because such a database can be meant for staging. */
@@ -35,14 +39,22 @@ export function dataInformation(
   }));
 }
 
-/** A missing backup or heartbeat is a step of the production guide. One that has stopped is a finding. */
+export function backupInformation(members: Members): readonly ReadinessFinding[] {
+  if (lastBackupMs(members) !== undefined || members.some(({ setup }) => !setup)) return [];
+  return [
+    { area: "server", problem: "no backup has been taken", advice: "run kapacitor backup daily" },
+  ];
+}
+
 export function serverFindings(members: Members, nowMs: number): readonly ReadinessFinding[] {
-  const findings = members.flatMap(({ apiAddress, setup }): ReadinessFinding[] => {
-    const { problem: cause } = setup?.status?.heartbeat ?? {};
-    const problem = `the heartbeat of ${apiAddress} fails: ${cause}`;
-    const advice = "check url and points-within in [heartbeat], and fix the other findings";
-    return cause === undefined ? [] : [{ area: "server", problem, advice }];
-  });
+  const localUrls = new Set(members.flatMap(({ setup }) => setup?.status?.localUrl ?? []));
+  const findings = [...localUrls].map(
+    (url): ReadinessFinding => ({
+      area: "server",
+      problem: `the links in notifications point to ${url}, which a phone cannot open`,
+      advice: "set [http] public-url to the URL at which people reach the web UI",
+    }),
+  );
   const ageMs = nowMs - (lastBackupMs(members) ?? nowMs);
   if (ageMs < BACKUP_DAYS * DAY_MS || members.some(({ setup }) => !setup)) return findings;
   const problem = `the last backup was taken ${formatDuration(ageMs)} ago`;

@@ -4,17 +4,20 @@ import { eventOf, type RaisedEvent } from "#alert/events/event.ts";
 import type { Labels } from "#alert/events/group-notification.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
+import type { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import { LevelMatcher } from "#alertmanager/level-matcher.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
 import type { Reach } from "#delivery/ports.ts";
 import { DAY } from "#lib/duration.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { missedRoute, pages } from "#routes/missed-route.ts";
+import type { Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
 import type { Sample } from "./samples.ts";
-import { type Outcome, WakingPaths } from "./waking-paths.ts";
+import { WakingPaths } from "./waking-paths.ts";
 
-export interface Verdict extends Required<Outcome> {
+export interface Verdict extends Outcome {
+  readonly advice: string;
   /** The operator has marked the route or the silence as deliberate. */
   readonly isIntended?: boolean;
   /** The alert's labels have selected a route that does not page. */
@@ -30,17 +33,19 @@ export class Verdicts {
   readonly #deps: ReadinessDeps;
   readonly #paths: WakingPaths;
   readonly #reach: Reach;
+  readonly #inhibition: InhibitionIndex;
   readonly #names: readonly string[];
   readonly #readsTaskNames: boolean;
   /** Listing recipients forecasts their escalations, so alerts on the same path share the result. */
   readonly #outcomes = new Map<string, Outcome | undefined>();
 
   /** `names` are the labels that routes and handlers read. */
-  constructor(deps: ReadinessDeps, names: readonly string[]) {
+  constructor(deps: ReadinessDeps, names: readonly string[], inhibition: InhibitionIndex) {
     const { handlers } = deps;
     this.#deps = deps;
     this.#paths = new WakingPaths(deps);
     this.#reach = deps.delivery.reach();
+    this.#inhibition = inhibition;
     this.#names = names;
     this.#readsTaskNames = handlers
       .topics()
@@ -58,17 +63,22 @@ export class Verdicts {
     const labels = topic === "" ? undefined : routes.routedLabels(topic, event);
     const taken = config && labels ? matchRoutes(config.route, labels) : [];
     const outcome = this.#outcomeOf(sample, event, taken) ?? unnotified(topic, taken);
-    const muted = outcome.wakes === "no" ? undefined : this.#muting(event);
-    if (muted !== undefined) return muted;
+    const muted =
+      outcome.wakes === "no"
+        ? undefined
+        : (this.#muting(event) ?? this.#inhibiting(labels, outcome, taken));
+    if (muted !== undefined) return { routes: outcome.routes ?? [], ...muted };
     const open = config && labels ? decidingLabels(config, labels, sample, taken) : [];
     if (open.length > 0 && outcome.advice === undefined) {
       const text = `${outcome.text}, unless their data has another value of the label ${open.join(" or ")}, which the server cannot tell yet`;
-      return { wakes: "unknown", text, advice: "test your values with kapacitor route test" };
+      const advice = "test your values with kapacitor route test";
+      return { ...outcome, wakes: "unknown", text, advice, place: { page: "routes" } };
     }
     if (outcome.wakes !== "no") return { advice: "send a test alert to find out", ...outcome };
     const missed = config && labels && missedRoute(config, labels);
     return {
       advice: labels ? ROUTE_ADVICE : HANDLER_ADVICE,
+      place: { page: labels ? "routes" : "handlers" },
       ...outcome,
       text: `${outcome.text}${missed ? `; they miss the receiver ${missed.receiver}, because ${missed.reason}` : ""}`,
       dependsOnLabels: Boolean(missed),
@@ -94,6 +104,26 @@ export class Verdicts {
     );
   }
 
+  /** Without `equal`, one firing alert mutes the alerts of all hosts. */
+  #inhibiting(
+    labels: Labels | undefined,
+    { routes = [] }: Outcome,
+    taken: readonly Route[],
+  ): Verdict | undefined {
+    // An inhibition rule does not apply to the handlers of a topic or script.
+    if (!labels || !routes.every((name) => taken.some(({ receiver }) => receiver === name)))
+      return undefined;
+    const source = this.#inhibition.find(labels, (_id, { equal }) => equal.length === 0);
+    if (source === undefined) return undefined;
+    return {
+      wakes: "no",
+      text: `are inhibited while ${source.labels["alertname"] ?? source.id} fires anywhere, because the inhibition rule in line ${source.rule.line} has no equal`,
+      advice:
+        "if that is not intended, add equal with the label that both alerts share, such as host",
+      place: { page: "routes" },
+    };
+  }
+
   #muting(event: RaisedEvent): Verdict | undefined {
     const { silences } = this.#deps;
     const [last] = silences
@@ -105,20 +135,22 @@ export class Verdicts {
       wakes: "no",
       text: `are silenced until ${formatLocalTime("UTC", last.ends.ms)} UTC (${JSON.stringify(last.comment)})`,
       advice: `if that is not intended, end the silence: kapacitor silence expire ${last.id}`,
+      place: { page: "silences" },
       isIntended: this.#reach.isMutedOnPurpose(event) || !this.#reach.isSummarized(event),
     };
   }
 }
 
 function unnotified(topic: string, taken: readonly Route[]): Outcome {
-  const receivers = [...new Set(taken.map(({ receiver }) => receiver))].join(", ");
+  const routes = [...new Set(taken.map(({ receiver }) => receiver))];
+  const receivers = routes.join(", ");
   const cause =
     receivers !== ""
       ? `the receiver ${receivers} notifies nobody`
       : topic === ""
         ? "they have no topic and no handler"
         : "no route or handler takes them from their topic";
-  return { wakes: "no", text: `reach nobody, because ${cause}` };
+  return { wakes: "no", routes, text: `reach nobody, because ${cause}` };
 }
 
 /** Returns the unknown labels whose values could change whether the alert takes a route that pages. */

@@ -1,7 +1,9 @@
 /** Decides whether the recipients of a critical alert wake somebody, at all times of the coming week. */
 
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { methodName, recipientName } from "#alert/handlers/receiver-name.ts";
 import type { Recipient } from "#alert/handlers/recipient.ts";
+import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { INTEGRATION_KIND, serviceEntryOf } from "#alertmanager/integration.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
@@ -10,18 +12,12 @@ import { isOfRoute } from "#domain/service-names.ts";
 import { bestOf, type Service, WAKES, type Wakes, wakesOf } from "#domain/waking.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Escalation } from "#oncall/directory.ts";
-import type { PersonDefinition } from "#oncall/person.ts";
+import { contactMethodOf, type PersonDefinition, type Span } from "#oncall/person.ts";
 import { dutyAt, presence } from "#oncall/schedule.ts";
-import { CHECKED_AHEAD_MS } from "./limits.ts";
+import { escalationNotes, ringsOnce, turnsDuring } from "./escalations.ts";
+import { CHECKED_AHEAD_MS, USEFUL_REPEAT_MS } from "./limits.ts";
+import type { Note, Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
-
-export interface Outcome {
-  readonly wakes: Wakes;
-  /** What the alerts do, such as `reach only the receiver web (Slack)`. */
-  readonly text: string;
-  /** Set if the routes are right, and something else keeps them from waking. */
-  readonly advice?: string;
-}
 
 /** What one recipient does from a moment on. */
 interface Period extends Omit<Outcome, "text"> {
@@ -36,8 +32,9 @@ const UNKNOWN_CONDITION = /\b(name|now)\(/;
 export class WakingPaths {
   readonly #deps: ReadinessDeps;
   readonly #people: ReadonlyMap<string, PersonDefinition>;
-  readonly #escalations: ReadonlyMap<string, Escalation>;
-  readonly #routed: ReadonlyMap<string, Service>;
+  readonly #escalations: ReadonlyMap<string, readonly [string, Escalation]>;
+  readonly #routed: ReadonlyMap<string, AlertmanagerConfig["handlers"][number]>;
+  readonly #week: Span;
   readonly #routeNumbers = new Map<Route, number>();
   readonly #outcomes = new Map<string, Outcome>();
 
@@ -46,9 +43,11 @@ export class WakingPaths {
     this.#deps = deps;
     this.#people = new Map(oncall.people().map((person) => [person.id, person]));
     this.#escalations = new Map(
-      oncall.escalations().map(([, one]) => [keyOf(one.topic, one.handler), one]),
+      oncall.escalations().map((one) => [keyOf(one[1].topic, one[1].handler), one]),
     );
-    this.#routed = new Map(routes.config?.handlers.map(({ spec }) => [spec.id, spec]));
+    this.#routed = new Map(routes.config?.handlers.map((one) => [one.spec.id, one]));
+    const from = deps.clock.now().ms;
+    this.#week = { from, until: from + CHECKED_AHEAD_MS };
   }
 
   /** `routes` are those that the alert takes. Returns `undefined` if nobody is notified at all. */
@@ -63,7 +62,11 @@ export class WakingPaths {
     if (reached.length === 0) return undefined;
     const paths = reached.map((one) => [keyOf(one.topic, one.handler), one.kind, one.isNotified]);
     const key = JSON.stringify([paths, this.keyOfRoutes(routes)]);
-    return this.#outcomes.getOrInsertComputed(key, () => this.#worstOfWeek(reached, routes));
+    return this.#outcomes.getOrInsertComputed(key, () => ({
+      ...this.#worstOfWeek(reached, routes),
+      routes: [...new Set(reached.map(nameOf))],
+      notes: this.#notesOn(reached, routes),
+    }));
   }
 
   keyOfRoutes(routes: readonly Route[]): readonly number[] {
@@ -71,9 +74,9 @@ export class WakingPaths {
   }
 
   #worstOfWeek(reached: readonly Recipient[], routes: readonly Route[]): Outcome {
-    const nowMs = this.#deps.clock.now().ms;
+    const nowMs = this.#week.from;
     let worst: Outcome | undefined;
-    for (let ms = nowMs; ms < nowMs + CHECKED_AHEAD_MS && worst?.wakes !== "no"; ) {
+    for (let ms = nowMs; ms < this.#week.until && worst?.wakes !== "no"; ) {
       const periods = reached.map((one) => this.#periodOf(one, routes, ms));
       const wakes = bestOf(periods.map((one) => one.wakes));
       if (worst === undefined || WAKES.indexOf(wakes) < WAKES.indexOf(worst.wakes))
@@ -83,9 +86,49 @@ export class WakingPaths {
     return worst as Outcome;
   }
 
+  #notesOn(reached: readonly Recipient[], routes: readonly Route[]): readonly Note[] {
+    const { directory } = this.#deps.oncall;
+    const notes = reached.flatMap(({ handler, topic }) => {
+      const named = this.#escalations.get(keyOf(topic, handler));
+      return named ? escalationNotes(directory, named, this.#week, (id) => this.#ringing(id)) : [];
+    });
+    const [only, ...others] = reached.filter(
+      (one) => this.#periodOf(one, routes, this.#week.from).wakes !== "no",
+    );
+    if (only === undefined || others.length > 0 || !this.#ringsOnce(only, routes)) return notes;
+    const text = `critical alerts to ${nameOf(only)} ring once, with no later step, fallback or repeat within an hour`;
+    const advice = "add a second step or a repeat, in case the first page is missed";
+    const page = isOfRoute(only.handler) ? "routes" : "handlers";
+    return [...notes, { text, advice, place: { page }, isInformation: true }];
+  }
+
+  #ringsOnce({ handler, kind, topic }: Recipient, routes: readonly Route[]): boolean {
+    const spec = this.#specOf(topic, handler);
+    const { groups, pages } = this.#routed.get(handler)?.routed ?? {};
+    const name = recipientName(handler, new Map());
+    const isRepeated =
+      groups !== undefined || pages?.hasOwnRepeat === false
+        ? routes.some((one) => one.receiver === name && one.repeatIntervalMs <= USEFUL_REPEAT_MS)
+        : spec?.repeat != null;
+    if (isRepeated) return false;
+    const [, escalation] = this.#escalations.get(keyOf(topic, handler)) ?? [];
+    if (escalation === undefined) return ringsOnce(serviceOf(spec, kind));
+    if (escalation.fallbacks.length > 0 || Object(spec?.options).loops > 0) return false;
+    return turnsDuring(this.#deps.oncall.directory, escalation.steps, this.#week).some((turns) => {
+      const methods = turns.flat().flatMap((who) => this.#ringing(who));
+      const delays = new Set(methods.map((method) => contactMethodOf(method).afterMs));
+      return turns.length === 1 && delays.size === 1 && methods.every(ringsOnce);
+    });
+  }
+
+  #specOf(topic: string, handler: string): HandlerSpec | undefined {
+    return this.#routed.get(handler)?.spec ?? this.#deps.handlers.get(topic, handler);
+  }
+
   #periodOf(recipient: Recipient, routes: readonly Route[], ms: number): Period {
     const { condition, handler, isNotified, kind, topic } = recipient;
-    const escalation = kind === "oncall" ? this.#escalations.get(keyOf(topic, handler)) : undefined;
+    const [, escalation] =
+      (kind === "oncall" && this.#escalations.get(keyOf(topic, handler))) || [];
     const period = escalation ? this.#onCall(escalation, ms) : this.#service(topic, handler, kind);
     const name = recipientName(handler, new Map());
     const own = isOfRoute(handler) ? routes.filter(({ receiver }) => receiver === name) : [];
@@ -93,7 +136,8 @@ export class WakingPaths {
     const muting = own.map((route) => mutingIntervals(route, ms));
     if (period.wakes !== "no" && own.length > 0 && muting.every(({ length }) => length > 0)) {
       const text = `the time interval ${muting.flat().join(", ")} mutes the route to ${name}`;
-      return { wakes: "no", until, text, advice: "remove the time interval from that route" };
+      const advice = "remove the time interval from that route";
+      return { wakes: "no", until, text, advice, place: { page: "routes" } };
     }
     const isInDoubt = isNotified === undefined || UNKNOWN_CONDITION.test(condition);
     if (period.wakes !== "yes" || !isInDoubt) return { ...period, until };
@@ -101,14 +145,11 @@ export class WakingPaths {
   }
 
   #service(topic: string, handler: string, kind?: string): Period {
-    const spec = this.#routed.get(handler) ?? this.#deps.handlers.get(topic, handler);
-    const { type, config } = Object(spec?.options);
-    const isIntegration = spec?.kind === INTEGRATION_KIND;
-    const entry = isIntegration ? serviceEntryOf({ type, config }) : undefined;
-    const service = isIntegration ? (entry ?? { kind: type }) : (spec ?? { kind: kind ?? "" });
+    const spec = this.#specOf(topic, handler);
+    const service = serviceOf(spec, kind);
     const method = methodName(
       { kind: service.kind, options: Object(service).options },
-      isIntegration,
+      spec?.kind === INTEGRATION_KIND,
     );
     const owner = isOfRoute(handler) ? "receiver" : "handler";
     const text = spec ? `the ${owner} ${recipientName(handler, new Map())} (${method})` : method;
@@ -130,7 +171,10 @@ export class WakingPaths {
       (id) => this.#people.get(id) ?? [],
     );
     const all = [
-      ...line.map((person) => ({ wakes: this.#wakes(person), text: person.name })),
+      ...line.map((person) => ({
+        wakes: bestOf(this.#used(person.id).map(wakesOf)),
+        text: person.name,
+      })),
       ...fallbacks.map((id) => this.#service(topic, id)),
     ];
     const until = Math.min(...duties.map((duty) => duty.until));
@@ -144,19 +188,31 @@ export class WakingPaths {
       };
     if (line.length === 0) {
       const text = duties.flatMap(({ gap }) => gap ?? []).join(", and ");
-      return { wakes, until, text, advice: "put somebody on call then, or add a fallback" };
+      const advice = "put somebody on call then, or add a fallback";
+      return { wakes, until, text, advice, place: { page: "oncall" } };
     }
     const text = `no contact method of ${line.map(({ name }) => name).join(", ")} rings`;
-    return { wakes, until, text, advice: ringingAdvice(line, oncall) };
+    const place = { page: "person", id: line[0]?.id ?? "" } as const;
+    return { wakes, until, text, place, advice: ringingAdvice(line, oncall) };
   }
 
-  #wakes({ ways }: PersonDefinition): Wakes {
-    const used = ways.filter(
+  /** Returns the contact methods that get a person's critical alerts. */
+  #used(id: string): PersonDefinition["ways"] {
+    return (this.#people.get(id)?.ways ?? []).filter(
       (method) =>
         method.levels?.includes("CRITICAL") !== false && this.#deps.oncall.isConfigured(method),
     );
-    return bestOf(used.map(wakesOf));
   }
+
+  #ringing(id: string): PersonDefinition["ways"] {
+    return this.#used(id).filter((method) => wakesOf(method) === "yes");
+  }
+}
+
+function serviceOf(spec: HandlerSpec | undefined, kind = ""): Service {
+  if (spec?.kind !== INTEGRATION_KIND) return spec ?? { kind };
+  const { type, config } = Object(spec.options);
+  return serviceEntryOf({ type, config }) ?? { kind: type };
 }
 
 export function ringingAdvice(
@@ -175,6 +231,8 @@ export function ringingAdvice(
 const keyOf = (topic: string, handler: string): string =>
   isOfRoute(handler) ? handler : `${topic} ${handler}`;
 
+const nameOf = ({ handler, kind }: Recipient): string => recipientName(handler, new Map()) || kind;
+
 const formatStart = (ms: number): string => `from ${formatLocalTime("UTC", ms)} UTC`;
 
 function describe(wakes: Wakes, periods: readonly Period[], when: string): Outcome {
@@ -182,7 +240,7 @@ function describe(wakes: Wakes, periods: readonly Period[], when: string): Outco
   const cause = best.find(({ advice }) => advice !== undefined);
   if (cause !== undefined) return { ...cause, text: `wake nobody ${when}, because ${cause.text}` };
   const names = [...new Set(best.map(({ text }) => text))].join(" and ");
-  if (wakes === "yes") return { wakes, text: `wake ${names}` };
+  if (wakes === "yes") return { wakes, text: `wake ${names}`, woken: names };
   if (wakes === "no") return { wakes, text: `reach only ${names}` };
   const start = when === "now" ? "" : ` ${when}`;
   return {

@@ -78,6 +78,11 @@ async function doctor(...args) {
   return { text: await child.stdout.text(), code: await child.exited };
 }
 
+const newDirectory = () =>
+  stack.adopt(mkdtempSync(join(tmpdir(), "kapacitor-readiness-")), (path) =>
+    rmSync(path, { recursive: true }),
+  );
+
 const hosts = (value, second) =>
   ["host=db1,team=db", "host=web1,team=web"]
     .map((tags) => `load,${tags} value=${value} ${second}000000000`)
@@ -101,11 +106,8 @@ beforeAll(async () => {
   );
   stack.defer(hung.resolve);
   receiverUrl = String(receiver.url);
-  const directory = stack.adopt(mkdtempSync(join(tmpdir(), "kapacitor-readiness-")), (path) =>
-    rmSync(path, { recursive: true }),
-  );
   const daemon = await startLone({
-    directory,
+    directory: newDirectory(),
     http: "auth-enabled = true",
     sections: `[auth]\nenabled = true\nbcrypt-cost = 4\n[alert]\nroute-topics = ["*"]\ntask-topics = false
 [ntfy]\nenabled = true\nurl = "${receiverUrl}"\ntopic = "all"\n[[slack]]\nenabled = true\nurl = "${receiverUrl}slack"
@@ -140,18 +142,20 @@ afterAll(() => stack.disposeAsync());
 test("a working setup has no findings, and lists whom each rule wakes", async () => {
   const { findings, rules } = await readiness();
   expect(findings).toEqual([]);
-  const results = ["critical alerts wake anna (on call for main)"];
+  const paged = {
+    wakes: "yes",
+    results: ["critical alerts wake anna (on call for main)"],
+    routes: ["pager"],
+    woken: ["anna (on call for main)"],
+  };
+  const unpaged = { wakes: "never-critical", results: [], routes: [], woken: [] };
   expect(rules).toEqual([
-    { kind: "rule", name: "all-hosts", wakes: "yes", results },
-    { kind: "check-in", name: "backup", wakes: "yes", results },
-    { kind: "rule", name: "minor", wakes: "never-critical", results: [] },
+    { kind: "rule", name: "all-hosts", data: "working", ...paged },
+    { kind: "check-in", name: "backup", ...paged },
+    { kind: "rule", name: "minor", data: "working", ...unpaged },
   ]);
   const { code, text } = await doctor("-production");
-  expect([code, text.includes("no problems"), text.includes("all-hosts")]).toEqual([
-    0,
-    true,
-    false,
-  ]);
+  expect([code, text.includes("no problems"), /\d finding/.test(text)]).toEqual([0, true, false]);
 });
 
 test("a rule is reported as waking somebody exactly if all its critical alerts page", async () => {
@@ -332,11 +336,141 @@ test("a contact method that cannot be used and a rule without data get no tick",
   ]);
   expect(rules.find(({ name }) => name === "typo")).toMatchObject({
     wakes: "unknown",
+    data: "never-had-data",
     results: [expect.stringContaining('no points of "laod"'), expect.stringContaining("wake anna")],
   });
   await api("DELETE", "tasks/typo");
   await api("POST", "alerts/ends", { alerts: [{ topic: "kapacitor-pages", event }] });
   for (const id of ["chris", "dana"]) await savePerson(id, [push(id)]);
+});
+
+/** Returns the findings and the information about the rule `all-hosts` under this receiver. */
+async function notesUnder(receiver, route = "", more = "") {
+  await saveRoutes(
+    `{matchers: [alertname = all-hosts], receiver: tested${route}},`,
+    `- {name: tested, ${receiver}}\n${more}`,
+  );
+  const { findings, information } = await readiness();
+  return [findings, information].map((all) =>
+    all.flatMap(({ origins = [], problem }) =>
+      origins.some(({ name }) => name === "all-hosts") ? problem : [],
+    ),
+  );
+}
+const escalation = (options) => `rota_configs: [{${options}, group: true}]`;
+const saveRota = (id, people) =>
+  api("PUT", `rotas/${id}`, { zone: "UTC", people, turn: DISTANT_HANDOFF });
+
+test("steps that ring the same phone are a finding, unless they name the same rota", async () => {
+  await saveRota("copy", ["anna"]);
+  expect(await notesUnder(escalation("steps: [{rota: main}, {rota: copy}]"))).toEqual([
+    [expect.stringContaining("anna is on call for both step 1 (main) and step 2 (copy)")],
+    [],
+  ]);
+  expect(await notesUnder(escalation("steps: [{rota: main}, {rota: main}]"))).toEqual([[], []]);
+
+  const chat = { kind: "slack", options: { channel: "@anna" } };
+  const withEmil = async (ways, options = "steps: [{rota: main}, {people: [emil]}]") => {
+    await savePerson("emil", ways);
+    await saveRota("copy", ["anna", "emil"]);
+    return (await notesUnder(escalation(options)))[0];
+  };
+  const same = [expect.stringContaining("between anna and emil, but rings the same phone")];
+  expect(await withEmil([push("anna")])).toEqual(same);
+  expect(await withEmil([push("anna")], "rota: copy, next: 10m")).toEqual(same);
+  // A rota can hand one phone on, and people can share a channel or a second topic.
+  expect(await withEmil([push("anna")], "rota: copy")).toEqual([]);
+  expect(await withEmil([push("anna"), push("emil")])).toEqual([]);
+  expect(await withEmil([chat, push("emil")])).toEqual([]);
+  await saveRoutes();
+  await api("DELETE", "rotas/copy");
+});
+
+test("an alert that rings only once is information", async () => {
+  const once = [[], [expect.stringContaining("ring once")]];
+  expect(await notesUnder(escalation("rota: main"))).toEqual(once);
+  expect(await notesUnder(escalation("rota: main, next: 10m"))).toEqual(once);
+  expect(await notesUnder("service_configs: [{kind: ntfy, options: {topic: ops}}]")).toEqual(once);
+  for (const [receiver, route] of [
+    [escalation("rota: main"), ", repeat_interval: 15m"],
+    [escalation("rota: main, repeat: 10m")],
+    [escalation("rota: main, loops: 1")],
+    [escalation("rota: main, otherwise: hook")],
+    [escalation("rota: second, next: 10m")],
+    [`pagerduty_configs: [{routing_key: key, url: '${receiverUrl}pagerduty'}]`],
+  ])
+    expect([receiver, await notesUnder(receiver, route)]).toEqual([receiver, [[], []]]);
+});
+
+test("an inhibition rule without equal is a finding while its source fires", async () => {
+  const under = async (equal) => {
+    const rule = `{source_matchers: [alertname = HostDown], target_matchers: [alertname = all-hosts], equal: [${equal}]}`;
+    return (await notesUnder(escalation("rota: main"), "", `inhibit_rules: [${rule}]`))[0];
+  };
+  expect(await under("")).toEqual([]);
+  await api("POST", "/api/v2/alerts", [{ labels: { alertname: "HostDown", host: "old1" } }]);
+  expect(await under("host")).toEqual([]);
+  expect(await under("")).toEqual([
+    expect.stringMatching(/are inhibited while HostDown fires .* line \d+ has no equal$/),
+  ]);
+});
+
+test("a severity that no list or route names is information", async () => {
+  await saveRoutes("{matchers: [severity =~ ticket|minor], receiver: chat},");
+  const severities = ["critcal", "Warning", "low", "minor"];
+  await api(
+    "POST",
+    "/api/v2/alerts",
+    severities.map((severity) => ({ labels: { alertname: "Posted", severity } })),
+  );
+  const script = `batch|queryProm('up == 0').every(1h).label('alertname', 'Down').label('severity', 'P9')
+    |alert().warn(lambda: TRUE).topic('prometheus')`;
+  await api("POST", "tasks", {
+    id: "priority",
+    script,
+    status: "enabled",
+    dbrps: [{ db: "telegraf", rp: "autogen" }],
+  });
+  const lines = linesOf((await readiness()).information);
+  expect(lines.filter((line) => line.includes("severity"))).toEqual([
+    'Posted: the severity "critcal" is unknown, so its alerts count as warnings',
+    'priority: the severity "P9" is unknown, so its alerts count as warnings',
+  ]);
+  await api("DELETE", "tasks/priority");
+});
+
+test("a server without a heartbeat, a backup or usable links says so, unless Watchdog replaces the heartbeat", async () => {
+  const http = 'public-url = "http://localhost:9092/"';
+  await using servers = new AsyncDisposableStack();
+  const daemon = await startLone({ directory: newDirectory(), http });
+  servers.defer(() => daemon.close());
+  const call = (method, path, body?) =>
+    api(method, new URL(path, `${daemon.url}/kapacitor/v1/`), body, "");
+  const report = async () => (await call("GET", "cluster/doctor?readiness=true")).readiness;
+  const [heartbeat, links] = [
+    expect.stringContaining("no heartbeat is sent"),
+    expect.stringContaining("point to http://localhost:9092"),
+  ];
+  const { findings, information } = await report();
+  expect(linesOf(findings)).toEqual([expect.stringContaining("has full access"), heartbeat, links]);
+  expect(linesOf(information)).toEqual(["no backup has been taken"]);
+  expect(JSON.stringify((await call("GET", "cluster/doctor")).problems)).not.toMatch(
+    /heartbeat|links/,
+  );
+
+  const isReported = async (integration) => {
+    const text = `route: {receiver: all}\nreceivers: [{name: all, ${integration}}]`;
+    const body = { file: "alertmanager.yml", text, templates: [] };
+    await call("POST", "definitions/apply", {
+      definitions: [{ kind: "alertmanager", path: body.file, body }],
+    });
+    return linesOf((await report()).findings).some((line) => line.includes("heartbeat"));
+  };
+  const webhook = `webhook_configs: [{url: '${receiverUrl}switch'}]`;
+  expect(await isReported(webhook)).toBe(true);
+  await call("POST", "/api/v2/alerts", [{ labels: { alertname: "Watchdog", severity: "none" } }]);
+  expect(await isReported(webhook)).toBe(false);
+  expect(await isReported(`slack_configs: [{api_url: '${receiverUrl}other'}]`)).toBe(true);
 });
 
 test("writes to a database that no rule reads are information if rules read their measurements", async () => {
@@ -393,17 +527,19 @@ test.skipIf(browserMissing() !== undefined)(
     await page.getByRole("button", { name: "Sign in" }).click();
     const { findings } = await readiness("reader");
     await page.getByText(`${findings.length} findings.`).waitFor();
-    expect(await page.locator(".findings.urgent > li").count()).toBe(findings.length);
+    const shown = await page.locator(".findings.urgent .problem").allTextContents();
+    expect(new Set(shown).size).toBe(findings.length);
+    const rows = page.locator(".readiness-rules tbody");
+    expect(
+      await rows.first().getByRole("link", { name: "Routes" }).first().getAttribute("href"),
+    ).toBe("#routes");
     await page.getByText("of the production guide").click();
     for (const [size, viewport] of Object.entries({
       desktop: { width: 1440, height: 900 },
-      phone: { width: 390, height: 844 },
+      phone: { width: 360, height: 844 },
     })) {
       await page.setViewportSize(viewport);
-      await page
-        .getByRole("heading", { name: "Rules, sources and check-ins" })
-        .scrollIntoViewIfNeeded();
-      await page.getByText("It is never critical.").waitFor();
+      await rows.last().getByText("never critical").waitFor();
       const step = await page.locator(".optional-steps .problem").first().boundingBox();
       expect(step.width).toBeGreaterThan(viewport.width / 2);
       const directory = process.env["SCREENSHOTS"];

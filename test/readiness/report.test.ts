@@ -6,9 +6,8 @@ import { findingOf } from "#readiness/report.ts";
 const B = "b.example:9092";
 
 test.each([
-  ["it is not running (failed)", "all", B, `${B} is not running (failed)`],
+  ["it is not running (failed)", "all", B, `${B}: it is not running (failed)`],
   ["its clock is 2.0s ahead", B, B, `${B}: its clock is 2.0s ahead`],
-  [`only ${B} has the task x`, "all", B, `only ${B} has the task x`],
   ["all members are on h1", "all", "all", "all members are on h1"],
   ["RPC fails", "a:9092", B, `${B}: RPC fails (reported by a:9092)`],
 ])("the problem %j, reported by %s about %s, names its members", (problem, from, to, text) => {

@@ -3,6 +3,7 @@
 import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { withTimeout } from "#clients/http.ts";
+import { isLoopback } from "#cluster/messages/ip.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import { healthAlertLosses } from "#delivery/reports/reach.ts";
 import { failingHandlerIssues } from "#health/checks/receivers.ts";
@@ -149,7 +150,10 @@ function memberStatus(parts: DoctorParts): MemberStatus {
   );
   const messages = failingHandlerIssues(stuck.values(), 0, subjectOf).map((one) => one.message);
   const splitHosts = engine.engine.partitions.splitHosts(STATUS_ENTRIES_MAX);
+  const url = URL.parse(base.config.http["public-url"]);
+  const isLocal = url !== null && isLoopback(url.hostname.replace(/^\[|\]$/g, ""));
   return {
+    ...(isLocal && { localUrl: url.origin }),
     ...(splitHosts.length > 0 && { splitHosts }),
     receivers: messages.slice(0, STATUS_ENTRIES_MAX),
     unread: unreadWrites(engine.engine),

@@ -33,6 +33,8 @@ export const MemberStatus = Type.Object({
   unread: listOf(UnreadWrites, STATUS_ENTRIES_MAX),
   /** Hosts whose points arrive through several Kafka partitions. Absent if there are none. */
   splitHosts: Type.Optional(listOf(Text, STATUS_ENTRIES_MAX)),
+  /** `[http] public-url`, if it is a loopback address. */
+  localUrl: Type.Optional(Text),
   /** Absent if the member sends none. */
   heartbeat: Type.Optional(HeartbeatResult),
   certificates: listOf(Type.Object({ key: Text, untilMs: Type.Number() }), STATUS_ENTRIES_MAX),

@@ -112,6 +112,8 @@ export interface Problem {
   readonly advice: string;
   /** Set on a note about something that may be over. */
   readonly past?: boolean;
+  /** Set on a note that the readiness report lists as information. */
+  readonly mayBeIntended?: boolean;
 }
 
 export interface DoctorReport {

@@ -21,5 +21,5 @@ export async function unfedRuleFindings(
   if (ids.length === 0) return [];
   const problem = `rules that have never had data: ${few(ids.sort())}`;
   const advice = "see the reasons: kapacitor list rules";
-  return [{ from: "all", to: "all", check: "alerting", problem, advice }];
+  return [{ from: "all", to: "all", check: "alerting", problem, advice, mayBeIntended: true }];
 }

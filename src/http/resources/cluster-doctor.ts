@@ -84,7 +84,7 @@ function reportJson({
       "error-ms": rounded(errorMs),
     })),
     problems,
-    notes,
+    notes: notes?.map(({ mayBeIntended: _, ...note }) => note),
     production,
     open,
   };

@@ -10,7 +10,9 @@ import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { setTitle } from "../components/title.ts";
 import { Findings } from "./findings.tsx";
-import { People, Rules } from "./lists.tsx";
+import { People } from "./people.tsx";
+import { ruleRows } from "./rule-rows.ts";
+import { RuleTable } from "./rule-table.tsx";
 
 interface Checked {
   readonly report: DoctorReport;
@@ -64,31 +66,35 @@ export function ReadinessPage() {
 
 function Results({ report: { production = [], readiness } }: { report: DoctorReport }) {
   if (readiness === undefined) return null;
-  const { findings, information, people, rules, server } = readiness;
-  const count = (wanted: string): number => rules.filter(({ wakes }) => wakes === wanted).length;
-  const critical = rules.length - count("never-critical");
-  const steps = production.map(
-    ({ advice, problem, to }): ReadinessFinding => ({
-      area: "server",
-      problem: to === "all" ? problem : `${to}: ${problem}`,
-      advice,
-    }),
-  );
+  const { people, rules, server } = readiness;
+  const { findings, information, rows } = ruleRows(readiness);
+  const total = readiness.findings.length;
+  const critical = rules.filter(({ wakes }) => wakes !== "never-critical").length;
+  const ready = rows.flatMap((row) => (row.status === "success" ? row.rules : [])).length;
+  const status = total > 0 ? "failure" : ready > 0 ? "success" : "waiting";
+  // These two steps are part of the report.
+  const steps = production
+    .filter(({ check }) => check !== "heartbeat" && check !== "backup")
+    .map(
+      ({ advice, problem, to }): ReadinessFinding => ({
+        area: "server",
+        problem: to === "all" ? problem : `${to}: ${problem}`,
+        advice,
+      }),
+    );
   return (
     <>
       <p class="verdict">
-        <span class={`status-label ${findings.length === 0 ? "success" : "failure"}`}>
-          <StatusIcon name={findings.length === 0 ? "success" : "failure"} />
-          <strong>
-            {findings.length === 0 ? "No findings." : `${pluralize(findings.length, "finding")}.`}
-          </strong>
+        <span class={`status-label ${status}`}>
+          <StatusIcon name={status} />
+          <strong>{total === 0 ? "No findings." : `${pluralize(total, "finding")}.`}</strong>
         </span>{" "}
         {critical === 0
           ? "No rule, source or check-in can be critical."
-          : `Rules, sources and check-ins that are set up to wake somebody: ${count("yes")} of ${critical}.`}
-        {count("unknown") > 0 && ` For ${count("unknown")} more, the server cannot tell.`}
+          : `Ready to wake somebody: ${ready} of ${critical}.`}
       </p>
       <Findings items={findings} icon="failure" />
+      <RuleTable rows={rows} />
       {information.length > 0 && <h2 class="part">Information</h2>}
       <Findings items={information} icon="note" />
       <People people={people} />
@@ -107,7 +113,6 @@ function Results({ report: { production = [], readiness } }: { report: DoctorRep
           <Findings items={steps} icon="note" />
         </details>
       )}
-      <Rules rules={rules} />
     </>
   );
 }

@@ -1,21 +1,18 @@
-/** The Readiness page's lists of the people on call, and of all rules with whom they wake. */
+/** The Readiness page's list of the people on call. */
 
-import type { ReadinessPerson, ReadinessRule } from "#api/readiness.ts";
+import type { ReadinessPerson } from "#api/readiness.ts";
 import { spellDuration } from "#lib/formats/readable.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { Windowed } from "../components/windowed.tsx";
-import { Origin, sentence } from "./findings.tsx";
 
 const ICONS = {
   yes: "success",
   unknown: "waiting",
   no: "failure",
-  "never-critical": "muted",
 } as const;
 
-function WakeIcon({ wakes }: Pick<ReadinessRule, "wakes">) {
+function WakeIcon({ wakes }: Pick<ReadinessPerson, "wakes">) {
   return (
     <span class={`status-label ${ICONS[wakes]}`}>
       <StatusIcon name={ICONS[wakes]} />
@@ -68,30 +65,6 @@ export function People({ people }: { people: readonly ReadinessPerson[] }) {
           </li>
         ))}
       </ul>
-    </>
-  );
-}
-
-export function Rules({ rules }: { rules: readonly ReadinessRule[] }) {
-  if (rules.length === 0) return null;
-  return (
-    <>
-      <h2 class="part">Rules, sources and check-ins</h2>
-      <Windowed items={rules} class="lines readiness-list">
-        {(one) => (
-          <li key={`${one.kind} ${one.name}`}>
-            <span>
-              <WakeIcon wakes={one.wakes} /> <Origin origin={one} />
-            </span>
-            <div>
-              {one.results.length === 0 && <span class="pale">It is never critical.</span>}
-              {one.results.map((text) => (
-                <p key={text}>{sentence(text)}</p>
-              ))}
-            </div>
-          </li>
-        )}
-      </Windowed>
     </>
   );
 }
