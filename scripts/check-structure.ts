@@ -162,6 +162,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 const MAY_ALSO_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "alert/replication/": ["storage", "cluster"],
   "alert/tables/": ["storage"],
+  // The tour's page uses the styles of the web UI.
+  "cli/tour/": UI_ASSETS,
   // A service declares its configuration keys together with its options.
   "config/sections/services.ts": ["alert", "handlers"],
   "daemon/offline/": ["definitions"],

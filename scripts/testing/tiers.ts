@@ -16,6 +16,7 @@ const MAIN_JOBS: readonly string[] = [
   "test/e2e/daemon.test.ts",
   "test/e2e/main-job.test.ts",
   "test/e2e/pager-clients.test.ts",
+  "test/e2e/pages/tour.test.ts",
   "test/e2e/pages/workflows.test.ts",
   "test/e2e/readiness.test.ts",
   "test/e2e/sources/rule-files.test.ts",

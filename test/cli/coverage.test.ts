@@ -32,6 +32,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["doctor", "help.test.ts"],
   ["install-links", "files.test.ts"],
   ["test", "test-command.test.ts"],
+  ["tour", "../e2e/tour.test.ts"],
 ]);
 
 const shownCommands = COMMANDS.filter(({ hidden }) => hidden !== true).map(({ name }) => name);

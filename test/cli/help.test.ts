@@ -171,6 +171,7 @@ test("every command that changes something accepts -dry-run", () => {
     "source",
     "stats",
     "test",
+    "tour",
     "vars",
     "version",
     "vet",

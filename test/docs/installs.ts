@@ -26,6 +26,8 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
     "takes minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
   "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
+  "kapacitor tour": "runs until it is interrupted: see e2e/tour.test.ts",
+  "kapacitor tour -port 8400": "runs until it is interrupted: see e2e/tour.test.ts",
   "./scripts/bench peers": "needs other programs, and takes an hour",
   "./scripts/bench overload --rounds 1": "takes ten minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",

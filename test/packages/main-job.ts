@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROLES } from "#cli/roles.ts";
 import { daemonLog } from "#scripts/lab/daemon-log.ts";
+import { startTour } from "#scripts/lab/tour.ts";
 import { found, until } from "#test/support/until.ts";
 import manifest from "../../package.json" with { type: "json" };
 import { freePort } from "../../scripts/lab/lab.ts";
@@ -96,6 +97,8 @@ export async function mainJob(installed: Installed): Promise<string> {
     writeFileSync(join(folder, "routes.yml"), "route: {receiver: a}\nreceivers: [{name: a}]");
     for (const role of ROLES.filter((one) => !one.startsWith("kapacitor")))
       await startAlertmanager(role, installed);
+    // Another root or user could not use this folder for temporary files.
+    if (launch.length === 0) await takeTour(`${bin}/kapacitor`, { ...env, TMPDIR: folder });
     await installed.also?.(client, url);
     return await found("the alert", async () => {
       const topics = await client("list", "topics", "installed");
@@ -105,6 +108,14 @@ export async function mainJob(installed: Installed): Promise<string> {
     daemon.kill("SIGTERM");
     await daemon.exited;
   }
+}
+
+async function takeTour(program: string, env: Record<string, string>): Promise<void> {
+  await using tour = await startTour({ program: [program], env });
+  await fetch(`${tour.url}/actions/disk`, { method: "POST" });
+  await until("the tour shows a push", async () =>
+    (await (await fetch(`${tour.url}/state`)).text()).includes("97% full"),
+  );
 }
 
 async function startAlertmanager(role: string, installed: Installed): Promise<void> {

@@ -50,6 +50,7 @@ import { source } from "./source.ts";
 import { stats } from "./stats.ts";
 import { test } from "./test.ts";
 import { token } from "./token.ts";
+import { tour } from "./tour.ts";
 import { user } from "./user.ts";
 import { vars } from "./vars.ts";
 import { version } from "./version.ts";
@@ -81,7 +82,7 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
   ["Testing scripts", [test, recordCommand, replay, replayLive]],
   ["Migration", [convert, importCommand]],
   ["Server", [ping, config, member, user, token, logs, level, stats, vars, backup, restore]],
-  ["Other", [version, completion, installLinks]],
+  ["Other", [tour, version, completion, installLinks]],
 ];
 
 export const COMMANDS: readonly Command[] = [
