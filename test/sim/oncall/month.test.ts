@@ -30,6 +30,11 @@ test.each([
     3,
   ],
   ["unacknowledging a reassigned alert pages once, although the owners' clocks differ", 110027, 3],
+  [
+    "a `match` on fields keeps paging after the only person who had the event is deleted",
+    140069,
+    1,
+  ],
   ["a rejected page in an earlier round does not escalate to the next person", 989, 3],
 ])("%s", (_, seed, members) => {
   expect(playMonth(randomPlan(seed, members)).violations).toEqual([]);
