@@ -459,21 +459,17 @@ export class OnCallHandlers {
    * Evaluates `match` for a person. Somebody who joins while an alert is firing, or to whom it is
    * reassigned, gets an event that is built from the topic's state and has no fields. If `match`
    * fails with an error on that event, it is evaluated on the complete event in another person's
-   * record. That person may have been deleted, so the alert also matches if somebody's escalation
-   * runs at its level.
+   * record. Without such a record, the alert does not match.
    */
   #match(defined: Defined, event: AlertEvent, previousLevel: Level): MatchVerdict {
     const { match } = defined.checked;
     const verdict = match(event, previousLevel);
     if (verdict.kind !== "error" || hasFields(event)) return verdict;
-    let hasMatched = false;
     for (const id of defined.parts.keys()) {
-      const record = this.#deps.records.logOf(event.topic, id)?.records.get(event.id);
-      if (record?.event?.level !== event.level) continue;
-      if (hasFields(record.event)) return match(record.event, previousLevel);
-      hasMatched ||= record.escalation !== undefined;
+      const held = this.#deps.records.logOf(event.topic, id)?.records.get(event.id)?.event;
+      if (held?.level === event.level && hasFields(held)) return match(held, previousLevel);
     }
-    return hasMatched ? { kind: "matches" } : { kind: "differs", why: verdict.error };
+    return { kind: "differs", why: verdict.error };
   }
 }
 

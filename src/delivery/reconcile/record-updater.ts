@@ -19,7 +19,7 @@ import type { Completion } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { sendsBefore } from "../decision/late-data/caught-up-events.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
-import { followRelapse, sinceBeforeEdit, startEscalation } from "../escalation/timers.ts";
+import { followRelapse, lineOf, sinceBeforeEdit, startEscalation } from "../escalation/timers.ts";
 import { REFRESH_MIN_MS } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import { type LogRecord, otherLevel, positionOf, sentOf } from "../log/record.ts";
@@ -211,8 +211,15 @@ export class RecordUpdater {
     } else {
       const state = stateFor(this.#context, record);
       const current = state?.level === latest.level ? eventOf(record.topic, state) : undefined;
-      if (current !== undefined)
-        this.#take(record, handler, current, this.escalates(handler, current));
+      if (current !== undefined) {
+        const isWanted = this.escalates(handler, current);
+        this.#take(
+          record,
+          handler,
+          isWanted ? this.#withFields(record, current) : current,
+          isWanted,
+        );
+      }
       // The event belongs to an earlier firing of the alert, and must not be repeated.
       else if (state?.level === OK) record.event = undefined;
     }
@@ -345,6 +352,19 @@ export class RecordUpdater {
   }
 
   /** Applies an event of the current level without moving `decided` back in time. */
+  /**
+   * An event that is built from a state has no fields. A person who joins a rota copies them from
+   * another person's record, because `match` still needs them after that person is deleted.
+   */
+  #withFields(record: LogRecord, event: OriginalEvent): OriginalEvent {
+    if (Object.keys(event.fields).length > 0) return event;
+    for (const { event: held } of lineOf(this.#context, record)) {
+      if (held?.level === event.level && Object.keys(held.fields).length > 0)
+        return { ...event, fields: held.fields };
+    }
+    return event;
+  }
+
   #take(record: LogRecord, handler: ActiveHandler, event: OriginalEvent, isWanted: boolean): void {
     const { decided } = record;
     this.observe(record, handler, event, isWanted);
