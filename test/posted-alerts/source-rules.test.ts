@@ -499,3 +499,42 @@ test("a resolved finding does not hide a new one in the same event", () => {
   site.post(awsEvent("Security Hub Findings - Imported", { findings }, site.second));
   expect(site.pagesAfter(100)).toBe(1);
 });
+
+const rdsNotice = (number, text, second) =>
+  sns(
+    {
+      "Source ID": "shop",
+      "Event ID": `https://docs.example/#RDS-EVENT-${number}`,
+      "Event Message": text,
+    },
+    { Subject: "RDS Notification Message", MessageId: `${second}` },
+  );
+const rdsEvent = (number, Message, second) => {
+  const EventCategories = [number === "0999" ? "failure" : "other"];
+  return awsEvent(
+    "RDS DB Instance Event",
+    { EventID: `RDS-EVENT-${number}`, EventCategories, Message },
+    second,
+  );
+};
+const ecsAction = (eventType, eventName, second) =>
+  awsEvent("ECS Service Action", { eventType, eventName }, second);
+
+test.each([
+  ["an RDS subscription", rdsNotice, ["0001", "0002", "0222", "0221"]],
+  ["RDS through EventBridge", rdsEvent, ["0001", "0002", "0222", "0999"]],
+  ["ECS", ecsAction, ["INFO", "INFO", "WARN", "ERROR"]],
+])("%s pages for each problem, and once for all routine events", (_, build, kinds) => {
+  const site = new SourceSite();
+  const pages = [0, 1, 2, 3, 3].map((i) => {
+    site.post(build(kinds[i], `EVENT_${i}`, site.second));
+    return site.pagesAfter(100);
+  });
+  expect(pages).toEqual([1, 0, 1, 1, 0]);
+  expect(
+    site
+      .firing()
+      .map(({ fields }) => fields.summary.slice(-7))
+      .sort(),
+  ).toEqual(["EVENT_1", "EVENT_2", "EVENT_3"]);
+});

@@ -5,7 +5,7 @@
 
 import type { EventState } from "#alert/events/event.ts";
 import { isRecord } from "#lib/is-record.ts";
-import { EVENT_TYPES, type EventType } from "./aws-event-types.ts";
+import { EVENT_TYPES, type EventType, RDS_PROBLEMS } from "./aws-event-types.ts";
 import { fromAlarmEvent } from "./cloudwatch.ts";
 import { firstLine, mentioning, type Report, textAt, timeMsOf, valueAt } from "./report.ts";
 
@@ -56,6 +56,11 @@ export function fromAwsEvent(
   const state = firstText(detail, type.state ? [type.state] : STATES);
   const summary = titleOf(event, subject || textAt(body, "resources.0"), state, plain);
   const titled = { ...plain, annotations: { ...plain.annotations, summary } };
+  const problem = problemOf(event);
+  if (problem !== undefined)
+    return [
+      { ...titled, key: `${plain.key}: ${problem}`, labels: { ...plain.labels, subject: problem } },
+    ];
   const { running = [] } = type;
   // The state of the first finding says nothing about the others.
   const hasSeveral = valueAt(detail, "findings.1") !== undefined;
@@ -97,6 +102,8 @@ function eventOf({ attributes, subject, text }: Delivery, body: unknown): AwsEve
     const type = EVENT_TYPES.get(name) ?? { subject: [] };
     return { name, type, detail, place: [account, textAt(body, "region")] };
   }
+  if (subject === "RDS Notification Message")
+    return { name: subject, type: { subject: [], title: "Source ID" }, detail: body, place: [] };
   if (subject === "DMS Notification Message")
     return { name: subject, type: { subject: ["SourceId"] }, detail: body, place: [] };
   if (subject !== "Notification from AWS Backup") return undefined;
@@ -107,6 +114,21 @@ function eventOf({ attributes, subject, text }: Delivery, body: unknown): AwsEve
   const detail = { resource, state: textAt(attributes, "State.Value") };
   const type = { subject: ["resource"], recovered: "COMPLETED" };
   return { name: subject, type, detail, place: [] };
+}
+
+/** Names a problem that must not replace the text of the other events of its resource. */
+function problemOf({ detail, name }: AwsEvent): string | undefined {
+  if (name === "ECS Service Action")
+    return (
+      (/^(WARN|ERROR)$/.test(textAt(detail, "eventType")) && textAt(detail, "eventName")) ||
+      undefined
+    );
+  // A subscription sends a link to the event's documentation.
+  const [id, number] = /RDS-EVENT-(\d+)$/.exec(firstText(detail, ["EventID", "Event ID"])) ?? [];
+  // EventBridge also states the categories, which covers events that are newer than the list.
+  const categories = [valueAt(detail, "EventCategories")].flat();
+  const isProblem = categories.includes("failure") || categories.includes("low storage");
+  return isProblem || RDS_PROBLEMS.has(Number(number)) ? id : undefined;
 }
 
 function titleOf(
