@@ -144,6 +144,8 @@ export interface QueryStatus {
   readonly isWhole: boolean;
   /** True if the database has just come back, so that it may lack series without knowing it. */
   readonly isWarmingUp?: boolean;
+  /** The columns of an SQL result, including those that are NULL in every row. */
+  readonly columns?: ReadonlySet<string>;
   /** Notes and warnings of the database about the result. */
   readonly remarks: readonly string[];
 }

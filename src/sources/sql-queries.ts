@@ -1,6 +1,7 @@
 /** Runs the queries of `querySQL` nodes against the `[[sql]]` entries. The drivers load on first use. */
 
 import { withTimeout } from "#clients/http.ts";
+import { SqlError, type SqlRequest } from "#clients/sql/driver.ts";
 import type { SqlClient } from "#clients/sql/sql-client.ts";
 import { withUpperBound } from "#clients/sql/upper-bound.ts";
 import { tlsOf } from "#clients/tls-of.ts";
@@ -30,6 +31,12 @@ interface ZoneDifference {
   readonly problem: string;
   readonly advice: string;
 }
+
+const PROBE = "SELECT 1 AS one";
+const NO_COLUMNS = { measurement: "", tags: [], time: "" };
+
+/** The time that a database gets to check a query. */
+const SQL_TRIAL_MS = 2_000;
 
 export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
   readonly #deps: SqlQueriesDeps;
@@ -113,6 +120,36 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
     }
   }
 
+  /** Returns `undefined` if the query has no database. */
+  typeOf({ database, team }: Pick<SqlSpec, "database" | "team">): string | undefined {
+    return this.sqlError(database, team) ? undefined : this.#entryOf(database, team).type;
+  }
+
+  /** Returns why the database will not run a query. One that is down or slow rejects none. */
+  async rejectionOf({
+    database,
+    team,
+    text,
+  }: Pick<SqlSpec, "database" | "team" | "text">): Promise<string | undefined> {
+    if (this.sqlError(database, team)) return undefined;
+    const { clock } = this.#deps;
+    const entry = this.#zoned(this.#entryOf(database, team));
+    const request = { text, start: clock.now(), stop: clock.now(), isTrial: true };
+    const check = async (client: SqlClient, signal: AbortSignal): Promise<string | undefined> => {
+      const run = (one: SqlRequest) => client.query(one, NO_COLUMNS, async () => {}, signal);
+      // Errors of the connection or the account say nothing about the query.
+      await run({ ...request, text: PROBE });
+      const error = await run(request).then(
+        () => undefined,
+        (cause: unknown) => cause,
+      );
+      return error instanceof SqlError && !error.retryable ? error.message : undefined;
+    };
+    return withNewClient(entry, clock, (client) =>
+      withTimeout(clock, SQL_TRIAL_MS, undefined, (signal) => check(client, signal)),
+    ).catch(() => undefined);
+  }
+
   /**
    * Finds the databases that are queried in UTC only by default, although they are in another zone.
    * `databases` limits the search to those that scripts select with these names.
@@ -185,11 +222,10 @@ function withZone(entry: SqlConfig, { task }: DaemonConfig): SqlConfig {
 }
 
 async function probe(entry: SqlConfig, clock: Clock, signal: AbortSignal): Promise<void> {
-  const request = { text: "SELECT 1 AS one", start: clock.now(), stop: clock.now() };
-  const columns = { measurement: "", tags: [], time: "" };
+  const request = { text: PROBE, start: clock.now(), stop: clock.now() };
   await withNewClient(entry, clock, (client) =>
     withTimeout(clock, milliseconds(entry.timeout), signal, (limited) =>
-      client.query(request, columns, () => Promise.resolve(), limited),
+      client.query(request, NO_COLUMNS, () => Promise.resolve(), limited),
     ),
   );
 }

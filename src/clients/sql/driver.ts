@@ -29,6 +29,8 @@ export interface SqlRequest {
   readonly stop: Time;
   /** The column that has the time of each row, if there is one. */
   readonly timeColumn?: string;
+  /** Has the database check the statement without running it. The result has no rows. */
+  readonly isTrial?: boolean;
 }
 
 export interface SqlColumn {

@@ -16,7 +16,7 @@ import {
   type SqlPage,
   type SqlRequest,
 } from "./driver.ts";
-import { withPlaceholders } from "./placeholders.ts";
+import { firstKeyword, withPlaceholders } from "./placeholders.ts";
 
 type SqlRow = Readonly<Record<string, unknown>>;
 type Request = Pick<HttpOptions, "method" | "headers" | "body"> & { readonly path: string };
@@ -76,7 +76,11 @@ export function httpDriver(kind: keyof typeof REQUESTS, access: SqlAccess): SqlD
   const tooLarge = (): Error => new SqlError(`a row has more than ${bytesMax} bytes`);
   return {
     async *query(request, signal) {
-      const { path, ...options } = REQUESTS[kind](request, access);
+      const { isTrial, text } = request;
+      if (isTrial && !["SELECT", "WITH"].includes(firstKeyword(text, kind === "clickhouse")))
+        return;
+      const sent = isTrial ? { ...request, text: `EXPLAIN ${text}` } : request;
+      const { path, ...options } = REQUESTS[kind](sent, access);
       try {
         const response = await httpRequest(base + path, {
           ...options,
@@ -89,6 +93,7 @@ export function httpDriver(kind: keyof typeof REQUESTS, access: SqlAccess): SqlD
           const text = (await truncatedText(response, SQL_ERROR_BYTES_MAX)).trim();
           throw new SqlError(`${status}: ${text}`, [429, 502, 503, 504].includes(status));
         }
+        if (isTrial) return await response.body?.cancel();
         let rows: SqlRow[] = [];
         for await (const text of jsonDocuments(response.body ?? [], bytesMax, tooLarge)) {
           if (rows.push(rowOf(text)) < SQL_PAGE_ROWS) continue;

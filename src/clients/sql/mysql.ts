@@ -29,6 +29,8 @@ const TYPES: ColumnTypes = {
 };
 
 const QUERIES: ReadonlySet<string> = new Set(["SELECT", "WITH", "VALUES", "TABLE", "SHOW", "("]);
+const VIEW_NOT_EXPLAINED = 1345;
+
 const OWN_ZONE = "@@global.time_zone";
 /** The servers convert only the times of their type TIMESTAMP. */
 const [SECONDS_MIN, SECONDS_MAX] = [1, 2 ** 31 - 1];
@@ -67,6 +69,11 @@ export const mysql: Dialect = {
       const asSubquery = (limit: number): string => `SELECT * FROM (${text}\n) AS q LIMIT ${limit}`;
       // The server rejects INTO in a subquery. Only it can tell the keyword from a part of a string.
       if (keyword !== "SHOW" && /into(?!\w)/i.test(text)) await run(asSubquery(0));
+      if (request.isTrial) {
+        if (keyword === "SELECT" || keyword === "WITH")
+          await run(`EXPLAIN ${text}`).catch(unlessView);
+        return;
+      }
       // A statement with a limit keeps its order in a subquery.
       const isUnbounded = keyword !== "SHOW" && finalLimitOf(text) > access.rowsMax;
       const result = await run(isUnbounded ? asSubquery(access.rowsMax + 1) : text);
@@ -90,6 +97,11 @@ export const mysql: Dialect = {
     return { name: String(row?.[0]), offsets: offsetsOf(connection, OWN_ZONE) };
   },
 };
+
+/** Explaining a view needs more privileges than reading it. */
+function unlessView(error: unknown): void {
+  if (Object(error).errno !== VIEW_NOT_EXPLAINED) throw error;
+}
 
 /** Returns the session's zone, unless it is UTC. */
 async function openSession(

@@ -54,11 +54,13 @@ export const postgres: Dialect = {
       if (fixedMs !== undefined)
         await connection.unsafe(`CLOSE ALL; ${setZone(formatOffset(fixedMs))}`);
       if (firstKeyword(text, false) === "SHOW") {
+        if (request.isTrial) return;
         yield* pagesOf(await runPrepared(connection, text, parameters), TYPES, request, zone);
         return;
       }
       await runPrepared(connection, `DECLARE result NO SCROLL CURSOR FOR ${text}`, parameters);
-      for (;;) {
+      // Declaring a cursor plans the query and checks its privileges, and reads nothing.
+      while (!request.isTrial) {
         const rows: Result = await connection.unsafe(`FETCH ${SQL_PAGE_ROWS} FROM result`).values();
         yield* pagesOf(rows, TYPES, request, zone);
         if (rows.length < SQL_PAGE_ROWS) return;

@@ -42,7 +42,8 @@ export class SqlClient {
       signal.throwIfAborted();
     }
     await result.deliver(take, slice);
-    return { isWhole: true, remarks: result.remarks, ...(doubtfulUntilMs && { doubtfulUntilMs }) };
+    const { columns: names, remarks } = result;
+    return { isWhole: true, remarks, columns: names, ...(doubtfulUntilMs && { doubtfulUntilMs }) };
   }
 
   /** See `SqlDriver`. */

@@ -49,6 +49,8 @@ export class SqlResult {
   readonly #unseen: Set<string>;
   readonly #remarks = new Set<string>();
   readonly #series = new Map<string, Rows>();
+  readonly #names = new Set<string>();
+  #omitsNulls = false;
   #shape = internShape([], []);
   #rows = 0;
   #bytes = 0;
@@ -68,6 +70,12 @@ export class SqlResult {
   /** Notes about values that are lost, but that the script does not use. */
   get remarks(): readonly string[] {
     return [...this.#remarks];
+  }
+
+  /** The names of the columns. If the database omits those that are NULL, any word may be one. */
+  get columns(): ReadonlySet<string> {
+    const words = this.#omitsNulls ? this.#request.text.match(/\w+/g) : undefined;
+    return words ? this.#names.union(new Set(words)) : this.#names;
   }
 
   /** Throws `SqlError` beyond a limit, and for a row with an invalid time or an ambiguous value. */
@@ -117,6 +125,8 @@ export class SqlResult {
   #layoutOf({ columns, omitsNulls }: SqlPage): Layout {
     const { tags, time } = this.#columns;
     const places = new Map(columns.map(({ name }, at) => [name, at]));
+    for (const name of places.keys()) this.#names.add(name);
+    this.#omitsNulls = omitsNulls === true;
     for (const name of this.#unseen)
       if (places.has(name) || (omitsNulls && maySelect(this.#request.text, name)))
         this.#unseen.delete(name);

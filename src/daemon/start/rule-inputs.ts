@@ -10,6 +10,7 @@ import type { Closers } from "#lib/closers.ts";
 import type { RuleFeature } from "#rules/feature.ts";
 import { influxqlAdvisories } from "#rules/lint/influxql-advisories.ts";
 import { tryLogQueries } from "#rules/lint/log-trials.ts";
+import { sqlAdvisories } from "#rules/lint/sql-advisories.ts";
 import { promqlAdvisories } from "#rules/promql/advisories.ts";
 import { loadQueryNeeds } from "#rules/promql/needs.ts";
 import { SelectorProbes } from "#sources/selector-probes.ts";
@@ -82,12 +83,13 @@ export function openRuleInputs(
     inputWatch,
     acceptedLosses,
     async queryAdvice(saved) {
-      const [prom, influx, logs] = await Promise.all([
+      const [prom, influx, logs, sql] = await Promise.all([
         promqlAdvisories(saved, { ...options, clock, probes, isLogQuery }),
         influxqlAdvisories(saved, { ...options, clock, schemas: influxSchemas }),
         tryLogQueries(saved, { ...options, clock, store: outside.prometheus }),
+        sqlAdvisories(saved, { ...options, clock, sql: outside.sql }),
       ]);
-      return { blind: prom.blind, advisories: [...prom.advisories, ...influx, ...logs] };
+      return { blind: prom.blind, advisories: [...prom.advisories, ...influx, ...logs, ...sql] };
     },
   };
 }

@@ -112,6 +112,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
   #last: Evaluation | undefined;
   /** The warnings of the last result, kept so that repeated warnings are logged once. */
   #remarks = "";
+  columns: QueryReport["columns"];
   #pending: Time | undefined;
   /** Interrupts the backoff before a retry. */
   #wake: (() => void) | undefined;
@@ -361,7 +362,8 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
       this.#context.resume(() => this.endResult(end.ms, end.ns));
   }
 
-  #recordStatus({ isWhole, isWarmingUp = false, remarks }: QueryStatus): void {
+  #recordStatus({ columns, isWhole, isWarmingUp = false, remarks }: QueryStatus): void {
+    if (columns?.size) this.columns = columns;
     const joined = remarks.join("; ");
     if (!isWhole) this.reportError(PARTIAL, joined);
     else if (joined !== "" && joined !== this.#remarks)

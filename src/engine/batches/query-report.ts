@@ -50,6 +50,8 @@ export interface QueryReport {
   readonly ticks: { readonly answered: number; readonly missed: number };
   /** True while a result that is never read again has reached the task only in part. */
   readonly isDelivering: boolean;
+  /** See `QueryStatus`. They are those of the last result that had any. */
+  readonly columns?: ReadonlySet<string> | undefined;
   /** Set if the source can count the series that lack the fields of the query. */
   readonly census?: Pick<SeriesCensus, "read"> | undefined;
   /** Called before the task is stopped for any reason but a shutdown. */

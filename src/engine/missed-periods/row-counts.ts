@@ -94,7 +94,7 @@ function selectsFew(having: string, kindIn: (expression: string) => Kind | undef
 }
 
 export function sqlRowCounts(text: string): RowCounts {
-  const code = text.replace(STRING_OR_COMMENT, (token) => (token.startsWith("'") ? "''" : " "));
+  const code = withoutTexts(text);
   const columns = columnsOf(code);
   const kinds = new Map<string, Kind>();
   /** An expression may also refer to a count by its name in a subquery. */
@@ -117,6 +117,21 @@ export function sqlRowCounts(text: string): RowCounts {
     measures: /\b(?:left|right|full)\s+(?:outer\s+)?join\b/i.test(code) ? [] : namesOf("measure"),
     selectsFew: selectsFew(having, resolve),
   };
+}
+
+/** Returns the columns that are NULL if a query finds no rows. With `GROUP BY`, it has no result. */
+export function nullableSums(text: string): readonly string[] {
+  const code = withoutTexts(text);
+  if (/\bgroup\s+by\b/i.test(code)) return [];
+  return columnsOf(code).flatMap(({ expression, names }) =>
+    /\bsum\s*\(/i.test(expression) && !/\b(?:coalesce|ifnull|nvl)\s*\(/i.test(expression)
+      ? names
+      : [],
+  );
+}
+
+function withoutTexts(text: string): string {
+  return text.replace(STRING_OR_COMMENT, (token) => (token.startsWith("'") ? "''" : " "));
 }
 
 const LOGQL_COUNT = /\b(?:count_over_time|bytes_over_time|bytes_rate|rate)\s*\(/;

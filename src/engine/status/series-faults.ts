@@ -10,6 +10,8 @@ import { lacks } from "../points/series-lines.ts";
 export interface Fault {
   readonly state: "no-data" | "failing";
   readonly reason: string;
+  /** The field that is missing. */
+  readonly field?: string | undefined;
 }
 
 export interface SeriesFault extends Fault {
@@ -24,7 +26,7 @@ export interface SeriesFault extends Fault {
 export const STOPPED: Fault = { state: "no-data", reason: "the series has stopped arriving" };
 
 function missingField(name: string): Fault {
-  return { state: "no-data", reason: `no data for ${JSON.stringify(name)}` };
+  return { state: "no-data", reason: `no data for ${JSON.stringify(name)}`, field: name };
 }
 
 /**
@@ -51,10 +53,10 @@ export class SeriesFaults {
     return this.#faults.size === 0;
   }
 
-  set(group: Group, point: Point, { state, reason }: Fault): void {
+  set(group: Group, point: Point, { state, reason, field }: Fault): void {
     const lastMs = this.#clock.now().ms;
     const sinceMs = this.#faults.get(group.id)?.sinceMs ?? lastMs;
-    this.#faults.set(group.id, { state, reason, group, point, sinceMs, lastMs });
+    this.#faults.set(group.id, { state, reason, field, group, point, sinceMs, lastMs });
   }
 
   has(group: Group): boolean {

@@ -306,7 +306,7 @@ function* faultsUpTo(
 
 /**
  * Missing data is expected if the script sets `.missingData()` or `.quiet()`, unless no series has
- * data, which suggests a misspelled field.
+ * data, which suggests a misspelled field. A column that the query returns as NULL is not misspelled.
  */
 function lastingFaultsOf({ pipeline, graceMs }: AgedTask, nowMs: number): readonly LastingFault[] {
   const causes = new Map<string, { fault: SeriesFault; groups: Set<GroupId> }>();
@@ -320,8 +320,10 @@ function lastingFaultsOf({ pipeline, graceMs }: AgedTask, nowMs: number): readon
     for (const [{ definition }, fault] of faults) {
       const { state, reason, sinceMs, lastMs, group } = fault;
       if (lastMs === sinceMs || nowMs - lastMs > FAULT_STALE_MS + graceMs) continue;
+      const isNull = pipeline.nodes.some(({ query }) => query?.columns?.has(fault.field ?? ""));
+      const isExpected = status.expectsMissingData && (!isBlind || isNull);
       const isQuiet = definition.calls.some(({ name }) => name === "quiet");
-      if (state === "no-data" && (isQuiet || (status.expectsMissingData && !isBlind))) continue;
+      if (state === "no-data" && (isQuiet || isExpected)) continue;
       const cause = causes.get(reason) ?? { fault, groups: new Set() };
       causes.set(reason, cause);
       cause.groups.add(group.id);

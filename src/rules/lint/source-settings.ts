@@ -42,7 +42,7 @@ export async function sourceSettingAdvisories(
 }
 
 /** Skips the scripts of rule files, which have a note of their own, and invalid scripts. */
-function queryNodesOf(
+export function queryNodesOf(
   { script, vars }: StoredTask,
   environment: TickEnvironment,
 ): readonly NodeDefinition[] {

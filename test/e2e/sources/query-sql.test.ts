@@ -147,6 +147,71 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
       expect((await call(daemon, "config/sql/app")).options).toMatchObject({ password: true });
     });
 
+    const advisoriesOn = async (query, more = "") => {
+      const body = { id: "tried", script: script(query, more), status: "enabled" };
+      const definitions = [{ kind: "task", path: "tried.tick", body }];
+      const { advisories = [] } = await call(daemon, "definitions/plan?check=true", {
+        definitions,
+      });
+      return advisories.filter((one) => one.startsWith("task tried, line"));
+    };
+
+    test("a query is checked without being run, unless its database is down", async () => {
+      await server.admin("CREATE TABLE salaries (amount int)");
+      await server.admin("CREATE VIEW names AS SELECT name FROM jobs");
+      await server.admin("GRANT SELECT ON names TO kapacitor");
+      const rejected = (text) => [expect.stringMatching(RegExp(`rejects the query: .*${text}`))];
+      expect(await advisoriesOn("SELECT nmae FROM jobs")).toEqual(rejected("nmae"));
+      expect(await advisoriesOn("SELECT amount FROM salaries")).toEqual(rejected("denied"));
+      for (const query of [
+        "SELECT name, name FROM jobs WHERE finished_at >= $start;",
+        "SELECT name FROM names",
+        kind === "postgres" ? "SHOW timezone" : "SHOW STATUS",
+        `SELECT ${dialect.sleep}`,
+      ])
+        expect([query, await advisoriesOn(query)]).toEqual([query, []]);
+      const start = await server.stop();
+      const whileDown = await advisoriesOn("SELECT nmae FROM jobs");
+      await start();
+      expect(whileDown).toEqual([]);
+    });
+
+    test("an alert on a low sum that is NULL without rows gets an advisory", async () => {
+      const count = async (column, alert, end = "") =>
+        (await advisoriesOn(`SELECT ${column} AS n FROM jobs${end}`, `|alert()${alert}`)).length;
+      const low = '.crit(lambda: "n" < 100.0)';
+      expect([
+        await count("sum(cost)", low),
+        await count("sum(cost)", '.warn(lambda: 5.0 >= "n")'),
+      ]).toEqual([1, 1]);
+      expect([
+        await count("coalesce(sum(cost), 0)", low),
+        await count("count(*)", low),
+        await count("sum(cost)", '.crit(lambda: "n" > 100.0)'),
+        await count("sum(cost)", `${low}.missingData('fire')`),
+        await count("sum(cost)", low, " GROUP BY name"),
+      ]).toEqual([0, 0, 0, 0, 0]);
+    });
+
+    test("with .missingData(), a misspelt column raises a health alert, and a NULL does not", async () => {
+      await clear();
+      const rule = (field) =>
+        script(
+          "SELECT max(cost) AS cost FROM jobs",
+          `|alert().crit(lambda: "${field}" > 1.0).missingData('resolve')`,
+        );
+      await define("empty", rule("cost"));
+      await define("misspelt", rule("cots"));
+      const health = async () =>
+        JSON.stringify(await call(daemon, "alerts/events?pattern=kapacitor&min-level=INFO"));
+      await until("the health alert", async () =>
+        (await health()).includes("misspelt cannot evaluate"),
+      );
+      expect(await health()).not.toContain("empty cannot evaluate");
+      for (const id of ["empty", "misspelt"])
+        await fetch(`${daemon.url}/kapacitor/v1/tasks/${id}`, { method: "DELETE" });
+    });
+
     test("a result above a limit resolves nothing", async () => {
       await clear();
       await fail("a");

@@ -1,0 +1,70 @@
+/** Advises of SQL rules whose query the database rejects, or whose alert ends when rows stop. */
+
+import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
+import { argument, Calls } from "#engine/calls.ts";
+import type { SqlSpec } from "#engine/io-ports.ts";
+import { nullableSums } from "#engine/missed-periods/row-counts.ts";
+import type { Clock } from "#lib/clock.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
+import type { NodeDefinition, TickEnvironment } from "#tick/environment.ts";
+import type { Expression } from "#tick/syntax/ast.ts";
+import { children, referencesOf } from "#tick/syntax/inspect.ts";
+import { queryNodesOf } from "./source-settings.ts";
+
+type Query = Pick<SqlSpec, "database" | "team" | "text">;
+
+export interface SqlAdviceDeps {
+  readonly clock: Clock;
+  readonly environment: TickEnvironment;
+  readonly sql: {
+    rejectionOf(query: Query): Promise<string | undefined>;
+    typeOf(query: Query): string | undefined;
+  };
+}
+
+/** The user is waiting, so no further query starts after this time. */
+const TRYING_MS = 5_000;
+
+export async function sqlAdvisories(
+  tasks: readonly StoredTask[],
+  { clock, environment, sql }: SqlAdviceDeps,
+): Promise<readonly string[]> {
+  const found: string[] = [];
+  const [slice, endMs] = [new TimeSlice(clock), clock.monoMs() + TRYING_MS];
+  for (const task of tasks) {
+    if (task.status !== "enabled" || !task.script.includes("querySQL")) continue;
+    await slice.yieldIfDue();
+    const nodes = queryNodesOf(task, environment);
+    for (const node of nodes.filter(({ type }) => type.method === "querySQL")) {
+      const database = new Calls(node.calls).string("database") ?? "";
+      const query = { database, team: task.team, text: argument(node.args, 0, "string").value };
+      const where = `task ${task.id}, line ${node.position?.line ?? 1}`;
+      const error = clock.monoMs() < endMs && (await sql.rejectionOf(query));
+      if (error) found.push(`${where}: the database rejects the query: ${error}`);
+      // ClickHouse sums no rows to 0.
+      const sums = sql.typeOf(query) === "clickhouse" ? [] : nullableSums(query.text);
+      const low = nodes
+        .filter(({ parents, type }) => type.method === "alert" && parents.includes(node))
+        .flatMap(lowFieldsOf)
+        .find((name) => sums.includes(name));
+      if (low !== undefined)
+        found.push(
+          `${where}: without rows, ${JSON.stringify(low)} is NULL, and the alert for a low value resolves; write coalesce(sum(...), 0), or set .missingData()`,
+        );
+    }
+  }
+  return found;
+}
+
+/** Returns the fields whose low values raise the alert, unless it has a rule for missing data. */
+function lowFieldsOf(alert: NodeDefinition): readonly string[] {
+  const { levels, missingData } = readAlertOptions(alert);
+  return missingData === undefined ? levels.flatMap((one) => (one ? lowFieldsIn(one) : [])) : [];
+}
+
+function lowFieldsIn(node: Expression): readonly string[] {
+  if (node.kind === "binary" && /^[<>]=?$/.test(node.operator))
+    return referencesOf(node.operator.startsWith("<") ? node.left : node.right);
+  return children(node).flatMap(lowFieldsIn);
+}
