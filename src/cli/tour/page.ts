@@ -117,7 +117,7 @@ In the ${link("rule editor", "#editor?id=cpu")}, drag a threshold to see how oft
 <section>
 <h2>Start a real server</h2>
 <p class="aside">These commands start a server with the starter rules, and send its alerts to Slack.
-${link("Getting started", "docs/getting-started.md")} continues from there.</p>
+${link("Getting started", "docs/getting-started.md#before-you-begin")} continues from there.</p>
 <p class="command"><code>kapacitord init <span>-starter</span> alerts <span>-routes</span> <span>-notify</span> slack=WEBHOOK_URL
 kapacitor apply alerts</code></p>
 <h2>The files behind this tour</h2>

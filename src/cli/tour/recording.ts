@@ -30,5 +30,7 @@ export function recordingOfYesterday(nowMs: number): Uint8Array {
       lines.push(...hostLines(host, ms, current.find(([, name]) => name === host.name)?.[2]));
     lines.push(...SITES.flatMap((site) => probeLines(site, ms, true)));
   }
-  return Bun.gzipSync(lines.map((line) => `telegraf\nautogen\n${line}\n`).join(""));
+  // The rule for silent hosts waits only seconds, so it would fire between any two of its points.
+  const recorded = lines.filter((line) => !line.startsWith("system,"));
+  return Bun.gzipSync(recorded.map((line) => `telegraf\nautogen\n${line}\n`).join(""));
 }
