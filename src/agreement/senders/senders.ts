@@ -11,6 +11,7 @@ import { claimSenders } from "../calls/claim-senders.ts";
 import { fetchSenderState } from "../calls/fetch-sender-state.ts";
 import { readSourceTimes } from "../calls/read-source-times.ts";
 import type { GapRepairDeps } from "../gap-repair.ts";
+import { RESPONSE_WAIT_MS } from "../limits.ts";
 import type { PeersDeps } from "../peers.ts";
 import type { Replica } from "../replica.ts";
 import type { Replicas } from "../replicas.ts";
@@ -112,10 +113,11 @@ export class Senders {
    * True if another partition has decided the alert's level. Either the sender has moved there, or a
    * point from before a move would lower the level, although newer points were evaluated there.
    */
-  isDecidedElsewhere(replica: Replica, { event, previousLevel }: Proposal): boolean {
+  isDecidedElsewhere(replica: Replica, proposal: Proposal): boolean {
+    const { event, previousLevel } = proposal;
     const sender = this.#parts?.table.ofAlert(replica, event.tags);
     if (sender === undefined) return false;
-    if (sender.status === "away") return true;
+    if (sender.status === "away") return !this.#precedesCopy(sender, proposal);
     return event.level < previousLevel && dataTimeOf(event).ms < sender.copiedSinceTime;
   }
 
@@ -123,6 +125,19 @@ export class Senders {
   hasGivenUp(replica: Replica, tags: AlertKey["tags"]): boolean {
     const status = this.#parts?.table.ofAlert(replica, tags)?.status;
     return status === "away" || status === "unknown";
+  }
+
+  /**
+   * True if the event is from a point that has waited here, such as in a union, and the new partition
+   * may yet copy a state in which that point is evaluated. It would then never raise the event.
+   */
+  #precedesCopy(
+    { awayMs, last }: Sender,
+    { event, isDeadman, isMissing, isRepair }: Proposal,
+  ): boolean {
+    if (isDeadman || isMissing || isRepair || last === undefined) return false;
+    const isRecent = this.#deps.clock.monoMs() - awayMs < RESPONSE_WAIT_MS;
+    return isRecent && dataTimeOf(event).ms <= last.time;
   }
 
   #start(tags: readonly string[]): Parts {
