@@ -18,21 +18,19 @@ const RETRY_DELAY_MS = 45 * MINUTE_MS;
 const isWild = (ms: number, nowMs: number): boolean => ms > nowMs + ZONE_AHEAD_MS + CLOCK_ERROR_MS;
 
 /**
- * Leaves out each report whose alert has a newer one in the request. Wild times are compared only
- * with each other, and the rest is ordered so that they mute nothing.
+ * Leaves out each report whose alert has a newer one in the request. Local and wild times are each
+ * compared only with their like, and the rest is ordered so that they mute nothing.
  */
 export function newestOf(reports: readonly Report[], nowMs: number): readonly Report[] {
-  const hasWildTime = ({ atMs = 0 }: Report): boolean => isWild(atMs, nowMs);
-  const groupOf = (one: Report): string => JSON.stringify([one.source, one.key, hasWildTime(one)]);
+  const aheadOf = ({ atMs = 0, isOrdinal }: Report): number =>
+    isWild(atMs, nowMs) ? 2 : Number(!isOrdinal && isInFuture(atMs, nowMs));
+  const groupOf = (one: Report): string => JSON.stringify([one.source, one.key, aheadOf(one)]);
   const groups = Map.groupBy(reports, groupOf).values();
   const newest = groups.flatMap((group) => {
     const newestMs = Math.max(...group.flatMap(({ atMs }) => atMs ?? []));
     return group.filter(({ atMs = newestMs }) => atMs === newestMs);
   });
-  const rankOf = (one: Report): number => {
-    if (!hasWildTime(one)) return 0;
-    return one.status === "resolved" ? -1 : 1;
-  };
+  const rankOf = (one: Report): number => (one.status === "resolved" ? -1 : 1) * aheadOf(one);
   return [...newest].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
