@@ -26,6 +26,9 @@ export interface ShownPage {
   readonly skipped: number;
 }
 
+/** An alert's start can come from its sender's clock. Two outages are further apart than this. */
+const SENDER_AHEAD_MS = 60_000;
+
 const isMuting = ({ state }: HandlerStatus): boolean =>
   state === "silenced" || state === "inhibited" || state === "muted";
 
@@ -60,6 +63,9 @@ export async function mutedUnsent<T extends Located>(
 }
 
 /** Whoever has got a worse level knows of the alert too. */
-function hasSentLevel({ sentLevel, sentMs }: HandlerStatus, { state }: Located): boolean {
-  return sentMs !== undefined && (sentLevel ?? state.level) >= state.level;
+function hasSentLevel({ sentLevel, sentMs }: HandlerStatus, alert: Located): boolean {
+  const { state } = alert;
+  // A handler keeps its last page if the recovery was muted, but that page is of an earlier outage.
+  if ((sentMs ?? 0) < beganAt(alert).ms - SENDER_AHEAD_MS) return false;
+  return (sentLevel ?? state.level) >= state.level;
 }

@@ -274,3 +274,20 @@ test.each([
   site.visit(link, formOf(page));
   expect(acknowledged(site, hosts(3))).toEqual(hosts(2));
 });
+
+test.each([
+  ["skips a new outage that began in a silence", 320_000, 2],
+  ["covers an alert that has returned in a silence within five minutes", 20_000, 3],
+])("a link %s", async (_, pauseMs, covered) => {
+  using site = new ChatSite(1, 1, MUTING_ROUTES.replace("next: 3m", "next: 2h"));
+  site.raise("disk", CRITICAL, ...hosts(3));
+  await site.pass(10_000);
+  const link = site.seen(ANNA)[0].buttons.Acknowledge;
+  silence(site, "db2", 600_000);
+  site.raise("disk", OK, "db2");
+  await site.pass(pauseMs);
+  site.raise("disk", CRITICAL, "db2");
+  await site.pass(10_000);
+  site.visit(link, formOf(site.visit(link)));
+  expect(acknowledged(site, hosts(3))).toEqual(hosts(covered));
+});
