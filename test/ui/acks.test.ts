@@ -5,7 +5,7 @@ import type { Ack } from "#api/acks.ts";
 import { assigneeStatement, rowStatus } from "#api/notification-text.ts";
 import type { ListedEvent } from "#api/topics.ts";
 import { silencesOf } from "#matchers/by-id.ts";
-import { timeWords } from "../../src/ui/acks/ack-format.ts";
+import { awaitsResponse, timeWords } from "../../src/ui/acks/ack-format.ts";
 import { reassignTargets } from "../../src/ui/acks/reassign-targets.ts";
 import { type Alert, alertOf } from "../../src/ui/alerts/alert.ts";
 import { compileFilter } from "../../src/ui/alerts/filter/filter.ts";
@@ -190,4 +190,14 @@ test("a silence for selected alerts matches exactly those alerts", () => {
   expect(all.length).toBeGreaterThan(1);
   expect(all.flat().every(({ value }) => value.length <= 1000)).toBe(true);
   expect(many.every((one) => all.some((matchers) => matchesAll(one, matchers)))).toBe(true);
+});
+
+test.each([
+  ["inhibited", {}, false],
+  ["muted", {}, false],
+  ["inhibited", { sent: at(-2) }, true],
+  ["grouping", {}, true],
+])("an alert that is %s, with %j, counts for Acknowledge all: %p", (state, more, counts) => {
+  const notifications = { state, recipients: [entry("anna", state, more)] };
+  expect(awaitsResponse(alert("db1", { notifications }))).toBe(counts);
 });

@@ -1,6 +1,6 @@
 /** Formats the times of acknowledgements and notifications. */
 
-import type { TimeWords } from "#api/notification-text.ts";
+import { type TimeWords, wasSent } from "#api/notification-text.ts";
 import type { Alert } from "../alerts/alert.ts";
 import {
   formatDuration,
@@ -26,4 +26,11 @@ export function timeWords(now: number): TimeWords {
 
 export function isUnacknowledged({ level, acknowledged }: Alert): boolean {
   return level !== "OK" && acknowledged === null;
+}
+
+/** False for the alerts that "Acknowledge all" skips, because they are muted and were never sent. */
+export function awaitsResponse(alert: Alert): boolean {
+  const { recipients, state } = alert.notifications;
+  const isSkipped = (state === "inhibited" || state === "muted") && !recipients.some(wasSent);
+  return isUnacknowledged(alert) && !isSkipped;
 }

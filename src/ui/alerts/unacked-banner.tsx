@@ -1,7 +1,7 @@
 /** The banner about unacknowledged critical alerts and their next escalation. */
 
 import { upcoming, wasSent } from "#api/notification-text.ts";
-import { formatDue, isUnacknowledged } from "../acks/ack-format.ts";
+import { awaitsResponse, formatDue } from "../acks/ack-format.ts";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
@@ -30,7 +30,7 @@ export function UnackedBanner({
   ackActions,
 }: Props) {
   const unacknowledged = filtered.filter(
-    (alert) => alert.level === "CRITICAL" && isUnacknowledged(alert) && !inOutages.has(alert),
+    (alert) => alert.level === "CRITICAL" && awaitsResponse(alert) && !inOutages.has(alert),
   );
   const count =
     isPaged && inOutages.size === 0

@@ -1,7 +1,7 @@
 /** Names an outage above the alert list, and acknowledges or silences the rules that are ticked. */
 
 import { useState } from "preact/hooks";
-import { isUnacknowledged } from "../../acks/ack-format.ts";
+import { awaitsResponse } from "../../acks/ack-format.ts";
 import type { AckActions } from "../../acks/use-ack-actions.tsx";
 import { useCanRespond } from "../../api/user.ts";
 import { formatRoughDuration, pluralize } from "../../components/format.ts";
@@ -42,7 +42,7 @@ export function OutageLine(props: Props) {
   const alerts = outage.alerts.filter(({ rule }) => isTicked(rule));
   const rules = new Set(alerts.map(({ rule }) => rule));
   const [first, worst] = [alerts[0], worstOf(alerts)];
-  const open = alerts.filter(isUnacknowledged);
+  const open = alerts.filter(awaitsResponse);
   const isPaged = pagedFilter !== undefined;
   const acknowledge = (): void => {
     // An alert that began after the line was drawn has not been seen, so it keeps escalating.
