@@ -69,7 +69,7 @@ export function coverageOf(marks: readonly Mark[], replica: Replica, nowMs: numb
   const log = replica.input?.log;
   const tally = log?.tallies.get(marks[0]?.[0] ?? 0);
   if (log === undefined || tally === undefined) return coverage;
-  const time = tally.position < 0 ? tally.newest : log.lastOf(tally).time;
+  const { time } = log.lastOf(tally);
   const idleMs = nowMs - (log.last?.arrivedMs ?? tally.arrivedMs);
   return { ...coverage, position: { time, idleMs } };
 }

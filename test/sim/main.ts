@@ -28,6 +28,9 @@ const { flags, values, rest } = scriptArguments({
   },
 });
 
+/** Errors that no caller gets, such as a written value that cannot be decoded, fail the current seed. */
+const uncaught: string[] = [];
+
 const bug = values.get("--inject");
 if (bug !== undefined && process.env["KAPACITOR_SIM_BUG"] !== bug) {
   const { code, output } = runWithBug(bug, "run", process.argv.slice(1));
@@ -54,7 +57,7 @@ async function replay(): Promise<void> {
   checkOptions(name, [...(plan.members ? ["--members"] : []), ...(plan.options ?? [])]);
   const members = wholeNumber("--members") ?? plan.members?.[0] ?? 0;
   const options = { members, isVerbose: !seeds.includes("-"), flags, values };
-  if (/^\d+$/.test(seeds)) return report(await plan.play(Number(seeds), options));
+  if (/^\d+$/.test(seeds)) return report(await violationsOf(plan, Number(seeds), options));
   if (!/^\d+-\d+$/.test(seeds)) {
     if (plan.playStory === undefined) usageError(`${seeds} is neither a seed nor a range of seeds`);
     return report(await plan.playStory(seeds));
@@ -90,8 +93,6 @@ async function hunt(): Promise<void> {
     if (await fails(plan, first + target.played++, { members, isVerbose: false, flags, values }))
       target.failed++;
     target.used += cpuSeconds() - start;
-    // Most plans never yield to the event loop, which delivers the signals.
-    await new Promise(setImmediate);
   }
   for (const { plan, members, played, failed } of targets)
     console.log(`${plan.name}${sizeOption(plan, members)}: ${failed} of ${played} seeds failed`);
@@ -99,7 +100,7 @@ async function hunt(): Promise<void> {
 
 /** Prints the command that replays a failure, and its first violation. */
 async function fails(plan: SimPlan, seed: number, options: ReplayOptions): Promise<boolean> {
-  const [violation] = await Promise.try(plan.play, seed, options).catch((error) => [`${error}`]);
+  const [violation] = await violationsOf(plan, seed, options);
   if (violation === undefined) return false;
   const more = ["--only", "--inject"].flatMap((option) =>
     values.has(option) ? ` ${option} ${Bun.$.escape(values.get(option))}` : [],
@@ -108,6 +109,20 @@ async function fails(plan: SimPlan, seed: number, options: ReplayOptions): Promi
   console.log(`FAILED ${command}${more.join("")}\n  ${violation}`);
   process.exitCode = 1;
   return true;
+}
+
+async function violationsOf(
+  plan: SimPlan,
+  seed: number,
+  options: ReplayOptions,
+): Promise<string[]> {
+  const record = (error): void => void uncaught.push(options.isVerbose ? error.stack : `${error}`);
+  process.on("uncaughtException", record);
+  const violations = await Promise.try(plan.play, seed, options).catch(record);
+  // Most plans never yield to the event loop, which reports such errors and delivers signals.
+  await new Promise(setImmediate);
+  process.off("uncaughtException", record);
+  return [...new Set(uncaught.splice(0)), ...(violations ?? [])];
 }
 
 function report(violations: readonly string[]): void {

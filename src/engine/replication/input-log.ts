@@ -203,11 +203,11 @@ export class InputLog implements ForkTarget {
     }
   }
 
-  /** Returns the series' last point, even if the log has overwritten it. */
-  lastOf({ id, received, arrivedMs, sum, offset, copied, position }: Tally): LoggedPoint {
+  /** Returns the series' last point, even if the log has overwritten it, or it came with a copied state. */
+  lastOf({ id, newest, received, arrivedMs, sum, offset, copied, position }: Tally): LoggedPoint {
     if (position >= this.end - this.#size) return this.#at(position);
     const score = received > copied ? sum + offset : null;
-    return { series: id, time: received, arrivedMs, score, isLate: false };
+    return { series: id, time: position < 0 ? newest : received, arrivedMs, score, isLate: false };
   }
 
   /** Returns the first copy of a series' point, or the last one. */
