@@ -596,11 +596,13 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       // A replay repeats what has happened since the checkpoint, except for ticks.
       if (state !== undefined || known.id !== "") this.#events.compareWithTopic(known, alertId);
     } else if (isBehind) {
+      // The donor of a move may have left the last event to a peer, and has started its timers since.
+      const isCurrent = from?.isMove === true && state.level === known.level;
+      if (!isCurrent || (known.delay?.latestMs ?? 0) < state.time.ms) known.delay = undefined;
       known.resumeFrom(state);
       known.hasStaleCount = this.followsTicks;
       known.id = state.id;
       known.publishedLevel = undefined;
-      known.delay = undefined;
     } else if (state?.task === this.#task && this.isDisposable) {
       // Points that were written again after the snapshot may have raised an older event.
       if (state.level !== (known.publishedLevel ?? known.level)) known.publishedLevel = state.level;

@@ -1,6 +1,6 @@
 /**
- * The only cases in which a cluster may differ from the reference server. "Delivery guarantees" in
- * `docs/cluster.md` states each of them. They follow from the plan alone, so that the product cannot
+ * The only cases in which a cluster may differ from the reference server. `docs/cluster.md` and
+ * `docs/partitions.md` state each of them. They follow from the plan alone, so that the product cannot
  * excuse itself, and none excuses a wrong final level or a lasting incident that nobody hears of.
  */
 
@@ -58,11 +58,23 @@ const EXCEPTIONS: Record<string, (plan: Plan, task: TaskPlan, host: string) => P
     });
   },
 
+  // Only a level change shows the phase, so a false recovery after the removal is not excused.
+  "a removed partition takes the phase of a window or a sample with it"(plan, { script }, host) {
+    const [removal] = faultsOf(plan, ["remove"]);
+    if (!removal || !/\|sample\(|\.everyCount\(|\.every\(\d+s\)\|/.test(script)) return [];
+    return secondsOf(plan)
+      .filter(
+        (one) =>
+          1_000 * one > removal.atMs && plan.valueAt(host, one) !== plan.valueAt(host, one - 1),
+      )
+      .map((one) => ({ fromMs: 1_000 * one, toMs: 1_000 * one + MEMORY_MS }));
+  },
+
   "a host pauses while its members cannot reach another partition"(plan, _task, host) {
     if (!plan.partitionOf) return [];
     const isSilent = (second) => sentBy(plan, host, second).length === 0;
     return faultsOf(plan, ["partition", "unplug"]).flatMap((cut) => {
-      const seconds = Array.from({ length: plan.seconds }, (_, second) => second);
+      const seconds = secondsOf(plan);
       const silent = seconds.find(
         (one) => includes(untilRecovered(cut), 1_000 * one) && isSilent(one),
       );
@@ -97,6 +109,10 @@ export function overlap(a: Period, b: Period): boolean {
 
 function faultsOf({ faults }: Plan, kinds: readonly string[], member?: number): Fault[] {
   return faults.filter((one) => kinds.includes(one.kind) && (member ?? one.member) === one.member);
+}
+
+function secondsOf({ seconds }: Plan): number[] {
+  return Array.from({ length: seconds }, (_, second) => second);
 }
 
 function periodOf({ atMs, forMs }: Fault): Period {
