@@ -2,10 +2,11 @@
 
 import { expect, test } from "bun:test";
 import { parseLevel } from "#alert/level.ts";
+import { findOutages } from "#domain/outages.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { coverageOf } from "#silences/silence.ts";
 import { alertOf } from "../../src/ui/alerts/alert.ts";
-import { exclusionsOf, findOutages, outageMatchers } from "../../src/ui/alerts/outage/outage.ts";
+import { exclusionsOf, outageMatchers } from "../../src/ui/alerts/outage/outage.ts";
 import { axisTimes, timeRangeOf } from "../../src/ui/alerts/time-range.ts";
 
 const NOW = Date.parse("2027-01-04T03:00:30Z");

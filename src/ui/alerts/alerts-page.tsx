@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { findOutages } from "#domain/outages.ts";
 import { splitTerms } from "#matchers/syntax.ts";
 import { type AckActions, useAckActions } from "../acks/use-ack-actions.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
@@ -31,7 +32,7 @@ import { HealthAlerts, SingleReceiverTip } from "./health-alerts.tsx";
 import { LevelCounts } from "./level-counts.tsx";
 import { allOf, countByLevel, formatAnnouncement, type Group } from "./listing.ts";
 import { type Alerts, useAlerts } from "./load-alerts.ts";
-import { findOutages, type Outage } from "./outage/outage.ts";
+import type { Outage } from "./outage/outage.ts";
 import { OutageLine } from "./outage/outage-line.tsx";
 import { useUntickedRules } from "./outage/unticked-rules.ts";
 import { Pager } from "./pager.tsx";

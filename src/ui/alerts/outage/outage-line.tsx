@@ -1,6 +1,7 @@
 /** Names an outage above the alert list, and acknowledges or silences the rules that are ticked. */
 
 import { useState } from "preact/hooks";
+import { isAt, isOlder, startOf } from "#domain/outages.ts";
 import { awaitsResponse } from "../../acks/ack-format.ts";
 import type { AckActions } from "../../acks/use-ack-actions.tsx";
 import { useCanRespond } from "../../api/user.ts";
@@ -10,7 +11,7 @@ import { escapeHidden, Name } from "../../components/name.tsx";
 import { linkTo } from "../../components/route.ts";
 import type { Alert } from "../alert.ts";
 import { loadUnacknowledged } from "../load-alerts.ts";
-import { isAt, isOlder, type Outage, startOf, worstOf } from "./outage.ts";
+import { type Outage, worstOf } from "./outage.ts";
 import { OutageSilence } from "./outage-silence.tsx";
 
 interface Props {

@@ -1,6 +1,7 @@
 /** The form that silences the ticked rules of an outage at its location. */
 
 import type { Matcher } from "#api/silences.ts";
+import { isAt, isOlder } from "#domain/outages.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { call } from "../../api/api.ts";
 import { usePolled } from "../../api/polled.ts";
@@ -10,7 +11,7 @@ import { MatcherList } from "../../silences/matcher-list.tsx";
 import { SilenceForm } from "../../silences/silence-form.tsx";
 import { useScope } from "../../silences/use-scope.ts";
 import { type Alert, alertOf } from "../alert.ts";
-import { exclusionsOf, isAt, isOlder, type Outage, outageMatchers } from "./outage.ts";
+import { exclusionsOf, type Outage, outageMatchers } from "./outage.ts";
 
 const EVERY_MS = 5000;
 

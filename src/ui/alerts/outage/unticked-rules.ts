@@ -4,7 +4,7 @@
  */
 
 import { useState } from "preact/hooks";
-import { OUTAGE_AGE_MAX_MS, type Outage, startOf } from "./outage.ts";
+import { OUTAGE_AGE_MAX_MS, type Outage, startOf } from "#domain/outages.ts";
 
 const KEY = "kapacitor-unticked";
 
