@@ -177,13 +177,25 @@ async function set(args: Parsed<typeof CHANGE_ARGS>, { api }: CommandContext): P
   const [target, ...options] = args.rest;
   const element = await findElement(target, api);
   if (options.length === 0) throw new UsageError("Must provide OPTION=VALUE.");
+  const known = {
+    ...element,
+    options: { ...(await hiddenOptionsOf(element)), ...element.options },
+  };
   const values = options.map((arg) => {
     const at = arg.indexOf("=");
     if (at < 1) throw new UsageError(`expected OPTION=VALUE, got ${arg}`);
     const option = arg.slice(0, at);
-    return [option, readValue(element, option, arg.slice(at + 1))] as const;
+    return [option, readValue(known, option, arg.slice(at + 1))] as const;
   });
   await change(args, api, element, { set: Object.fromEntries(values) });
+}
+
+/** The API lists newer options only once they are set. */
+async function hiddenOptionsOf({ section }: Element): Promise<Element["options"]> {
+  const { SECTIONS } = await import("#config/sections/registry.ts");
+  const { laterOptions } = await import("#config/overrides/redact.ts");
+  const found = SECTIONS.find(({ name }) => name === section);
+  return found ? laterOptions(found) : {};
 }
 
 /** Parses a value by the option's current type. String options take the text literally. */
@@ -191,7 +203,7 @@ function readValue(element: Element, option: string, text: string): unknown {
   const { options, secret } = element;
   if (!Object.hasOwn(options, option)) {
     throw new Error(
-      `${elementName(element)} has no option ${option}; its options are ${Object.keys(options).join(", ")}`,
+      `${elementName(element)} has no option ${option}; its options are ${Object.keys(options).sort().join(", ")}`,
     );
   }
   const parsed = parseJson(text);

@@ -48,6 +48,14 @@ export function viewSection(section: Section, value: unknown): readonly ElementV
   });
 }
 
+/** The defaults of the options that `viewSection` leaves out while they are not set. */
+export function laterOptions({ fields }: Section): Readonly<Record<string, unknown>> {
+  const later = [...fieldsByApiName(fields)].filter(([, { spec }]) => spec.later);
+  return Object.fromEntries(
+    later.map(([name, { key, spec }]) => [name, viewValue(key, spec, spec.initial)]),
+  );
+}
+
 function viewOptions(fields: Fields, element: unknown): Readonly<Record<string, unknown>> {
   const isUsed = (value: unknown): boolean => value !== false && isSet(value);
   const options = [...fieldsByApiName(fields)]
