@@ -115,6 +115,16 @@ export const ListedEvent = named("ListedEvent", {
     ),
   ),
   summary: optional(string("The summary of the alert. It is omitted if it equals the message.")),
+  latest: optional(
+    object({
+      values: string(
+        "The numbers that have changed since a script's message, such as `used_percent 100`. May be empty.",
+      ),
+      "as-of": optional(
+        time("The time of the newest data that this member has, if it is over ten minutes old."),
+      ),
+    }),
+  ),
   description: optional(string()),
   links: optional(AlertLinks),
   incident: optional(ListedIncident),

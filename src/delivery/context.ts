@@ -12,6 +12,7 @@ import type { TopicTable } from "#alert/topics/topic-table.ts";
 import type { Trace } from "#alert/traces/trace.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import type { Route } from "#alertmanager/routes.ts";
+import type { LatestPoint } from "#domain/latest-values.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Ownership } from "#ownership/contract.ts";
@@ -40,6 +41,10 @@ export interface DeliveryContext {
   readonly ownership: Ownership;
   readonly others: OtherOwners;
   readonly inhibition: Inhibition;
+  /** Asks this member's engine. */
+  readonly latestPoint?:
+    | ((task: string, topic: string, id: string) => LatestPoint | undefined)
+    | undefined;
   readonly confirmation: Confirmation;
   readonly routing: Routing;
 }

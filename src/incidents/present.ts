@@ -8,7 +8,7 @@ import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { alertTitle } from "#alert/message/alert-title.ts";
-import { alertView } from "#alert/message/alert-view.ts";
+import { alertView, descriptionAmong } from "#alert/message/alert-view.ts";
 import { sharedLabels } from "#alert/message/headline.ts";
 import type { AlertTimeline, Incident } from "#api/incidents.ts";
 import { MARKDOWN } from "#handlers/text/markup.ts";
@@ -48,7 +48,7 @@ export async function presentIncident(
     overMs === undefined || Object.keys(worst.fields).length === 0
       ? await topicReads.event(topic, id)
       : undefined;
-  const { description, links } = alertView(topic, state ?? worst);
+  const view = alertView(topic, state ?? worst);
   const lastMs = firings.reduce((ms, one) => Math.max(ms, one.overMs ?? ms), firings[0].beganMs);
   const incident: Omit<Incident, "markdown"> = {
     key: group.key,
@@ -57,9 +57,9 @@ export async function presentIncident(
     began: timeText(firings[0].beganMs),
     ended: overMs === undefined ? null : timeText(lastMs),
     response: responseOf(firings, people, acks),
-    description,
+    description: descriptionAmong(view, alerts.length),
     labels: Object.fromEntries(sharedLabels(views)),
-    links,
+    links: view.links,
     size: alerts.length,
     alerts: await slice.map(alerts.slice(0, INCIDENT_ALERTS_MAX), (one) => ({
       topic: one.topic,

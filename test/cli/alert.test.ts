@@ -101,7 +101,7 @@ describe("alert", () => {
     await quiet();
     expect(await alert("list")).toEqual([
       "Level    Time                Topic Event       Notified                     Message",
-      "CRITICAL 01 Jan 70 00:16 UTC t     cpu:host=h1 bad (failed, retrying), good cpu:host=h1 is CRITICAL",
+      "CRITICAL 01 Jan 70 00:16 UTC t     cpu:host=h1 bad (failed, retrying), good cpu:host=h1 is CRITICAL (as of 01 Jan 70 00:16 UTC)",
       `warning: 1 alert is still firing, because task cpu_alert is gone. To resolve it, run: kapacitor -url http://127.0.0.1:${api.port} alert end -task cpu_alert`,
     ]);
     const [silence = ""] = await command("silence", "add", "-for", "1h", "tag:host=h1");

@@ -35,16 +35,17 @@ function textOf(path: string, source: string): string {
     .replace(FOR_SOURCE, (part, only) => (only === source ? part : ""));
 }
 
-/** A Prometheus user must get through the tutorials without learning these, apart from a route's key. */
+/** A Prometheus user must get through the tutorials without learning these, apart from a route's key and ntfy's topics. */
 const UPSTREAM_TERMS =
-  /\b(?<!top-|--log\.)(topics?|events?|handlers?|levels?(?!: critical)|service_configs)\b/i;
+  /\b(?<!top-|--log\.|ntfy |ntfy, options: \{)(topics?|events?|handlers?|levels?(?!: critical)|service_configs)\b/i;
 
 /** The run of `docs/on-call.md` begins with all steps of this page, and checks them. */
 const FIRST_TUTORIAL = "docs/getting-started.md";
 
 const ON_CALL = [
-  /\/OPS .*The shop is down.*@U01ANNA0001/,
-  ...[1, 2, 3].map((n) => new RegExp(`\\+1202555010${n} .*<Say>The test was successful`)),
+  /"topic":"anna-[0-9a-f]{24}".*\/tap".*The shop is down/,
+  /\+12025550101 .*<Say>The test was successful/,
+  ...["ben", "chris"].map((name) => new RegExp(`"topic":"${name}-[0-9a-f]{24}"`)),
 ];
 
 /** What the receivers must get, because the page promises it. */

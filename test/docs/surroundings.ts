@@ -137,6 +137,7 @@ export async function runs(
         KAPACITOR_CLUSTER_BIND_ADDRESS: `127.0.0.1:${gossip}`,
         KAPACITOR_RPC_BIND_ADDRESS: `127.0.0.1:${rpc}`,
         KAPACITOR_PAGERDUTY2_URL: `http://127.0.0.1:${chat.port}/`,
+        KAPACITOR_NTFY_URL: `http://127.0.0.1:${chat.port}/`,
         KAPACITOR_TWILIO_URL: twilio.url,
         KAPACITOR_SMTP_PORT: String(mail.port),
         // Otherwise a page without an InfluxDB section would contact one on this machine.

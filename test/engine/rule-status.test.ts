@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { latestValuesOf } from "#delivery/reports/latest-values.ts";
 import { failingSeriesIssues } from "#health/checks/failing-series.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
@@ -156,4 +157,36 @@ describe("the health check for failing series", () => {
     t.clock.advance(3_600_000);
     expect(await issuesOf(t)).toEqual([]);
   });
+});
+
+test("a firing alert shows the numbers that have changed, or the time of its last data", async () => {
+  const t = started(`${FROM}|${HIGH}.id('{{ index .Tags "host" }}').stateChangesOnly()`);
+  await send(t, { a: "load=9.37,other=1", b: "load=9" }, 1);
+  const context = {
+    clock: t.clock,
+    latestPoint: (...alert) => t.engine.rules.latestPoint(...alert),
+  };
+  const state = {
+    id: "a",
+    task: "t",
+    level: 3,
+    time: t.clock.now(),
+  };
+  const latest = (more = {}) => latestValuesOf(context, "x", { ...state, ...more });
+  expect(latest()).toBeUndefined();
+  await send(t, { a: "load=9.371,other=2" }, 1);
+  expect(latest()).toBeUndefined();
+  await send(t, { a: "load=12.5,other=2" }, 1);
+  expect([latest(), latest({ id: "b" }), latest({ level: 0 })]).toEqual([
+    { values: "load 12.5" },
+    undefined,
+    undefined,
+  ]);
+  const lastMs = t.clock.now().ms;
+  t.clock.advance(11 * 60_000);
+  expect([latest(), latest({ task: "elsewhere" }), latest({ task: "" })]).toEqual([
+    { values: "load 12.5", asOfMs: lastMs },
+    { values: "", asOfMs: state.time.ms },
+    undefined,
+  ]);
 });

@@ -315,3 +315,24 @@ test("acknowledging a route's group cancels its Pushover alarm", async () => {
   });
   expect(sent.map(({ path }) => path)).toEqual([`/receipts/cancel_by_tag/${alarm.body.tags}.json`]);
 });
+
+test("a message about several failed jobs says whose output it shows", () => {
+  const job = (name) =>
+    alert(
+      { alertname: "JobFailed", job: name, instance: "db1" },
+      { summary: `${name} failed`, description: `${name}: no space` },
+    );
+  expect(messageOf([job("backup"), job("report")]).description).toBe(
+    "Output of backup on db1:\nbackup: no space",
+  );
+  expect(messageOf([job("backup")]).description).toBe("backup: no space");
+  expect(messageOf(probes(2)).description).toBe("Check the switch.");
+});
+
+test("the current values follow an alert's text, with their time if they are old", () => {
+  const summaryWith = (latest) =>
+    messageOf([alert({ host: "db1" }, { summary: "db1 is 96% full" }, { latest })]).summary;
+  expect(
+    [undefined, { values: "used 100" }, { values: "", asOfMs: NOW - 3_600_000 }].map(summaryWith),
+  ).toEqual(["db1 is 96% full", "db1 is 96% full (now used 100)", "db1 is 96% full (as of 03:17)"]);
+});

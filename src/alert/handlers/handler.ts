@@ -8,6 +8,7 @@
 
 import type { TSchema } from "@sinclair/typebox";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
+import type { LatestValues } from "#domain/latest-values.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { SharedRecord, SharedTable } from "#lib/shared-records.ts";
@@ -214,6 +215,7 @@ export interface HandlerServices {
 export interface MessageFacts {
   readonly acks: Pick<Acknowledgements, "lapsed" | "of" | "ofIncident">;
   stateOf(topic: string, id: string): EventState | undefined;
+  latestValues(topic: string, alert: ShownAlert): LatestValues | undefined;
   /** Returns the silence that covers the alert now. */
   silenceOf(event: OutgoingEvent): { readonly author: string; readonly ends: Time } | undefined;
   /** Returns the people whom the escalation has passed on its way to this handler. */
@@ -229,6 +231,8 @@ export interface MessageFacts {
   ): readonly string[];
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
 }
+
+export type ShownAlert = Pick<EventState, "dataTime" | "id" | "level" | "tags" | "task" | "time">;
 
 export interface PassedPerson {
   readonly person: string;

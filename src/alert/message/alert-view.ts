@@ -66,6 +66,17 @@ export function alertView(topic: string, alert: AlertSource): AlertView {
   };
 }
 
+/** Returns the description of the first alert. A job's output does not say which job it is from. */
+export function descriptionAmong(first: AlertView, count: number): string {
+  const {
+    description,
+    labels: { instance, job },
+    rule,
+  } = first;
+  if (count < 2 || rule !== "JobFailed" || !job || description === "") return description;
+  return `Output of ${job}${instance ? ` on ${instance}` : ""}:\n${description}`;
+}
+
 /** Returns only `AlertView.labels`, as a new object. */
 export function copyOfLabels(
   topic: string,

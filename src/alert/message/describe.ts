@@ -1,5 +1,6 @@
 /** Derives the message about one alert, a group or a bundle. */
 
+import { type LatestValues, latestSuffix } from "#domain/latest-values.ts";
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { formatRounded } from "#lib/rounding.ts";
@@ -11,7 +12,7 @@ import type { Labels } from "../events/group-notification.ts";
 import { INFO, type Level, levelName, OK } from "../level.ts";
 import { PAGES_TOPIC } from "../topics/topic-table.ts";
 import { alertTitle } from "./alert-title.ts";
-import { type AlertView, alertView, isFromPrometheus } from "./alert-view.ts";
+import { type AlertView, alertView, descriptionAmong, isFromPrometheus } from "./alert-view.ts";
 import { headlineOf, sharedLabels, shownLabels, valuesOf } from "./headline.ts";
 import type { Action, Message } from "./message.ts";
 import { olderAlerts } from "./older-alerts.ts";
@@ -24,6 +25,7 @@ export interface MessageAlert {
   readonly sinceMs: number;
   /** When the alert resolved, if the event is a firing that is sent only afterwards. */
   readonly resolvedMs?: number;
+  readonly latest?: LatestValues | undefined;
   /** Another person or contact method came first, so the alert is not new. */
   readonly isEscalated?: boolean;
   /** Such as `Anna`, or `Anna, then Chris` after a handover. Empty if nobody has acknowledged. */
@@ -61,7 +63,7 @@ const CHANGES = [
   "still firing",
 ] as const;
 export type Change = (typeof CHANGES)[number];
-type Viewed = MessageAlert & AlertView & { readonly change: Change };
+type Viewed = MessageAlert & AlertView & { readonly change: Change; readonly suffix: string };
 
 /** Up to this many alerts get a line each. */
 const SPELLED_OUT_MAX = 5;
@@ -76,7 +78,12 @@ const DEADMAN_FIELD = "emitted";
 
 export function describe(subject: MessageSubject): Message {
   const group = subject.alerts
-    .map((one) => ({ ...one, ...alertView(one.event.topic, one.event), change: changeOf(one) }))
+    .map((one) => ({
+      ...one,
+      ...alertView(one.event.topic, one.event),
+      change: changeOf(one),
+      suffix: latestSuffix(one.latest, (ms) => localTimeAt(ms, subject)),
+    }))
     .sort((a, b) => b.event.level - a.event.level);
   const older = olderAlerts(group, subject.isPage === true);
   const all = group.filter((one) => !older.has(one));
@@ -105,7 +112,7 @@ export function describe(subject: MessageSubject): Message {
     ...(named.every(({ resolvedMs }) => resolvedMs !== undefined) && { hasResolved: true }),
     ...(request && { request: line(request) }),
     actions: actionsOf(worst, named, !isAck && level !== OK, subject),
-    description: isDescribed ? truncate(first.description.trim(), TEXT_MAX) : "",
+    description: isDescribed ? truncate(descriptionAmong(first, all.length).trim(), TEXT_MAX) : "",
     labels: capped([...shared].map((pair) => line(pair.join("=")))),
   };
 }
@@ -133,9 +140,10 @@ function hasDefaultMessage({ id, level, message }: OutgoingEvent): boolean {
 }
 
 /** The value is left out if it is ambiguous, or if the summary already has a number of its own. */
-function summaryWithValue({ event, rule, summary }: Viewed): string {
+function summaryWithValue({ event, rule, suffix, summary }: Viewed): string {
   const message = summary.replace(/^(OK|INFO|WARNING|CRITICAL): /, "").trim();
   const text = alertTitle({ id: event.id, message, rule });
+  if (suffix !== "") return text + suffix;
   const numbers = Object.entries(event.fields).filter(([, value]) => typeof value === "number");
   const [name, value] = numbers.length === 1 ? (numbers[0] ?? []) : [];
   // The recovery of a Prometheus alert has the last value that fired.
@@ -226,16 +234,18 @@ function noteOn(older: readonly Viewed[]): string {
   return ` ${count} ${older.length === 1 ? "is" : "are"} still firing.`;
 }
 
+function localTimeAt(ms: number, { nowMs, zone }: Pick<MessageSubject, "nowMs" | "zone">): string {
+  const full = formatLocalTime(zone, Math.floor(ms));
+  return nowMs - ms < 12 * HOUR_MS ? full.slice(-"00:00".length) : full;
+}
+
 function timeOf(alerts: readonly Viewed[], { nowMs, zone }: MessageSubject): string {
   const sinceMs = alerts.reduce((ms, one) => Math.min(ms, one.sinceMs), Number.POSITIVE_INFINITY);
   if (alerts.every(({ change }) => change === "resolved")) {
     const endMs = alerts.reduce((ms, { event }) => Math.max(ms, event.time.ms), sinceMs);
     return `lasted ${formatDuration(endMs - sinceMs)}`;
   }
-  const timeAt = (ms: number): string => {
-    const full = formatLocalTime(zone, Math.floor(ms));
-    return nowMs - ms < 12 * HOUR_MS ? full.slice(-"00:00".length) : full;
-  };
+  const timeAt = (ms: number): string => localTimeAt(ms, { nowMs, zone });
   const place = zone.replace(/.*\/(.*)/, "$1 time").replaceAll("_", " ");
   const start = `${timeAt(sinceMs)} ${place}`;
   if (alerts.every(({ resolvedMs }) => resolvedMs !== undefined)) {

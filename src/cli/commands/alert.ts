@@ -3,6 +3,7 @@
 import { shownName } from "#alert/handlers/receiver-name.ts";
 import { notifiedList, upcoming, wasSent } from "#api/notification-text.ts";
 import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
+import { latestText } from "#domain/latest-values.ts";
 import { outcomeText } from "#domain/outcome-text.ts";
 import { teamTerm } from "#domain/teams.ts";
 import {
@@ -182,7 +183,8 @@ async function listAlerts(args: Parsed<typeof LIST_ARGS>, context: CommandContex
     event.id,
     formatNotified(event),
     ...(hasAssignees ? [assignees[i] || (event.level === "OK" ? "" : "nobody")] : []),
-    event.message,
+    event.message +
+      latestText(event.latest, (ms) => formatLocalTime(new Date(ms).toISOString(), timeZone)),
   ]);
   // Older servers do not know the route.
   const { pending = [] } =

@@ -289,6 +289,7 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
   closers.push(() => deletedTopics.close());
   alerts.connectEngine({
     inhibition: engine.inhibitors,
+    latestPoint: (task, topic, id) => engine.rules.latestPoint(task, topic, id),
     forgetAlert: (task, id) => engine.forgetAlert(task, id),
     forgetRestoredAlert: (task, id) => engine.forgetRestoredAlert(task, id),
     orphanReason: (topic, state) => orphans.why({ topic, state }),

@@ -3,7 +3,7 @@
 import { type RaisedEvent, RULES_TOPIC } from "#alert/events/event.ts";
 import { isLater } from "#alert/events/incident.ts";
 import type { DisabledServices } from "#alert/handlers/disabled-services.ts";
-import type { HandlerKind, HandlerSpec } from "#alert/handlers/handler.ts";
+import type { HandlerKind, HandlerSpec, ShownAlert } from "#alert/handlers/handler.ts";
 import type { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import type { HandlerReport } from "#alert/handlers/handler-report.ts";
 import type { AlertStatus } from "#alert/handlers/handler-status.ts";
@@ -16,6 +16,7 @@ import { OK } from "#alert/level.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import type { TraceEvaluation } from "#alert/traces/trace.ts";
 import { SENT_ELSEWHERE } from "#alert/traces/trace-reasons.ts";
+import type { LatestValues } from "#domain/latest-values.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { PropertyCall } from "#tick/environment.ts";
@@ -36,6 +37,7 @@ import { handlerKey } from "../reconcile/retry/receiver-backoff.ts";
 import { draftRecipients } from "./draft-recipients.ts";
 import { handlerStatesOf, type PastAttempts } from "./handler-states.ts";
 import type { KindCounts } from "./kind-counts.ts";
+import { latestValuesOf } from "./latest-values.ts";
 import type { LocalHistory } from "./past-outcomes.ts";
 import { reachOf } from "./reach.ts";
 import { recipientsOf } from "./recipients.ts";
@@ -69,6 +71,10 @@ export class Reports {
   constructor(context: FullContext, deps: ReportsDeps) {
     this.#context = context;
     this.#deps = deps;
+  }
+
+  latestValues(topic: string, alert: ShownAlert): LatestValues | undefined {
+    return latestValuesOf(this.#context, topic, alert);
   }
 
   /** Sweeps the notification log now. */

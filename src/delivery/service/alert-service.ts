@@ -30,7 +30,13 @@ import { Silences } from "#silences/silence.ts";
 import type { Store } from "#storage/store.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { StoredTopics } from "#topics/stored-topics.ts";
-import type { Confirmation, Inhibition, OtherOwners, RouteOptions } from "../context.ts";
+import type {
+  Confirmation,
+  DeliveryContext,
+  Inhibition,
+  OtherOwners,
+  RouteOptions,
+} from "../context.ts";
 import { createComponents, type DeliveryComponents } from "../dispatch/components.ts";
 import { EventProcessor } from "../dispatch/event-processor.ts";
 import { withEscalating } from "../escalation/silent-recoveries.ts";
@@ -87,6 +93,7 @@ export interface AlertServiceOptions {
 
 interface EnginePort {
   readonly inhibition: Inhibition;
+  readonly latestPoint: DeliveryContext["latestPoint"];
   /** Each owner calls it when a user resolves an alert manually. */
   forgetAlert(task: string, id: string): void;
   forgetRestoredAlert(task: string, id: string): void;
@@ -345,6 +352,7 @@ export class AlertService {
 
   connectEngine(engine: EnginePort): void {
     this.#context.inhibition = engine.inhibition;
+    this.#context.latestPoint = engine.latestPoint;
     this.#engine = engine;
   }
 

@@ -4,6 +4,7 @@ import type { MessageFacts } from "#alert/handlers/handler.ts";
 import type { Directory } from "#oncall/directory.ts";
 import type { DeliveryContext } from "../context.ts";
 import { passedOver } from "../escalation/places.ts";
+import { latestValuesOf } from "../reports/latest-values.ts";
 
 export function messageFacts(
   context: () => DeliveryContext,
@@ -18,6 +19,7 @@ export function messageFacts(
       ofIncident: (topic, id) => context().acks.ofIncident(topic, id),
     },
     stateOf: (topic, id) => context().topics.shownEvent(topic, id),
+    latestValues: (topic, alert) => latestValuesOf(context(), topic, alert),
     silenceOf(event) {
       const { clock, silences } = context();
       return silences.get(silences.covering(event, clock.now()) ?? "");

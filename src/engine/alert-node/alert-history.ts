@@ -62,6 +62,8 @@ export class AlertGroup implements Timeline {
   lines: AlertLines | undefined;
   /** The last point that could be evaluated. Snapshots do not have it. */
   lastPoint: Point | undefined;
+  /** The value of `lastPoint` at the last event. */
+  eventPoint: Point | undefined;
   /** The rendered event ID, and the series it was rendered for. */
   id = "";
   idSeries: Series | undefined;

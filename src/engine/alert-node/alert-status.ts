@@ -1,6 +1,7 @@
 /** Describes the groups of an alert node for the status of its rule. */
 
 import { OK } from "#alert/level.ts";
+import type { LatestPoint } from "#domain/latest-values.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { idleSinceMs } from "../groups/group-age.ts";
@@ -22,6 +23,9 @@ import { withTeamLabel } from "./team-alerts.ts";
 const VALUES_MAX = 5;
 const VALUE_CHARS_MAX = 100;
 
+/** The alerts of a list or a storm share one index of the firing groups for this long. */
+const INDEX_MS = 1_000;
+
 interface AlertStatusDeps {
   readonly options: AlertOptions;
   readonly context: NodeContext;
@@ -36,6 +40,7 @@ export class AlertStatus {
   readonly #deps: AlertStatusDeps;
   /** The counts of a `deadman` keep its groups active, but its alert tells since when they are empty. */
   readonly #firesOnSilence: boolean;
+  #index: { readonly firing: ReadonlyMap<string, AlertGroup>; readonly monoMs: number } | undefined;
 
   constructor(deps: AlertStatusDeps) {
     this.#deps = deps;
@@ -154,6 +159,29 @@ export class AlertStatus {
     };
   }
 
+  latestPoint(topic: string, id: string): LatestPoint | undefined {
+    const { evaluator, topics } = this.#deps;
+    const { eventPoint, lastPoint } =
+      (topics.names.includes(topic) && this.#firingById().get(id)) || {};
+    if (lastPoint === undefined) return undefined;
+    const numbers = evaluator.references.flatMap((name) => {
+      const value = numberIn(lastPoint, name);
+      return value === undefined ? [] : { name, value, atEvent: numberIn(eventPoint, name) };
+    });
+    return { ms: lastPoint.timeMs, numbers: numbers.slice(0, VALUES_MAX) };
+  }
+
+  #firingById(): ReadonlyMap<string, AlertGroup> {
+    const { context, groups } = this.#deps;
+    const monoMs = context.services.clock.monoMs();
+    if (this.#index === undefined || monoMs - this.#index.monoMs >= INDEX_MS) {
+      const firing = new Map<string, AlertGroup>();
+      for (const known of groups.allocated) if (known.level !== OK) firing.set(known.id, known);
+      this.#index = { firing, monoMs };
+    }
+    return this.#index.firing;
+  }
+
   /** The fields that the conditions read, or else the first ones of the point. */
   #valuesOf(point: Point): Record<string, string> {
     const { names } = point.shape;
@@ -165,6 +193,11 @@ export class AlertStatus {
         .map((name) => [name, String(point.field(name)).slice(0, VALUE_CHARS_MAX)]),
     );
   }
+}
+
+function numberIn(point: Point | undefined, name: string): number | undefined {
+  const value = point?.shape.names.includes(name) ? point.field(name) : undefined;
+  return typeof value === "number" || typeof value === "bigint" ? Number(value) : undefined;
 }
 
 function sinceMsOf(state: SeriesState, known: AlertGroup | undefined): number | undefined {

@@ -5,6 +5,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import type { Level } from "#alert/level.ts";
+import type { LatestPoint } from "#domain/latest-values.ts";
 import { Count, listOf, mapOf, oneOf, Text } from "#lib/decoder.ts";
 import type { AbsentField } from "../alert-node/compared-fields.ts";
 import type { TaskWork } from "../ports.ts";
@@ -152,6 +153,8 @@ export interface InputSamples {
 export interface RuleStatuses {
   /** Leaves out tasks that do not run here, or have no alert node. */
   query(query: StatusQuery): readonly RuleStatus[];
+  /** Returns `undefined` unless this member's task has evaluated a point for the firing alert. */
+  latestPoint(task: string, topic: string, id: string): LatestPoint | undefined;
   /** Yields the faults of each task, and some empty lists, so that the caller can pause. */
   lastingFaults(): Iterable<readonly LastingFault[]>;
   /** Of one task, or of all. */

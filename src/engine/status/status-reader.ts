@@ -3,6 +3,7 @@
  * that is firing or pending counts as such even without data, and its reason says so.
  */
 
+import type { LatestPoint } from "#domain/latest-values.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Group, GroupId } from "#model/group.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
@@ -61,6 +62,14 @@ export class StatusReader implements RuleStatuses, InputSamples {
       const task = this.#tasks.get(name);
       return task?.pipeline.nodes.some(({ status }) => status) ? this.#ofTask(task, query) : [];
     });
+  }
+
+  latestPoint(task: string, topic: string, id: string): LatestPoint | undefined {
+    for (const { status } of this.#tasks.get(task)?.pipeline.nodes ?? []) {
+      const point = status?.latestPoint(topic, id);
+      if (point !== undefined) return point;
+    }
+    return undefined;
   }
 
   *lastingFaults(): Generator<readonly LastingFault[]> {

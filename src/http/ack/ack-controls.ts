@@ -28,7 +28,9 @@ import {
   seenText,
   shownText,
   snoozable,
+  UNTIL_RESOLVED,
 } from "#incidents/links/changes.ts";
+import type { LinkOutage } from "#incidents/links/link-outage.ts";
 import {
   rulesOf,
   type SilenceOptions,
@@ -70,6 +72,7 @@ export interface ControlsContext {
   silenceOf(alert: Located): SilenceOptions;
   /** Set if a silence of all alerts also mutes those that join their group. */
   readonly silenceScope: readonly Matcher[] | undefined;
+  readonly outage?: LinkOutage | undefined;
   /** See `reassignTargets`. */
   targetsOf(alerts: readonly FiringAlert[]): readonly string[];
 }
@@ -214,7 +217,7 @@ function nameForm(hidden: string): string {
 ${button("name", "Save")}</form>`;
 }
 
-/** A button, and the choices that it reveals. */
+/** A button, and the choices that it reveals. Without a button, the choices are always shown. */
 type Control = readonly [button: string, choices?: string];
 
 function secondaryActions(view: OpenView, covered: OpenView, context: ControlsContext): string {
@@ -225,8 +228,11 @@ function secondaryActions(view: OpenView, covered: OpenView, context: ControlsCo
     noteControl(context),
   ];
   const buttons = controls.map(([first]) => first).join("");
-  const choices = controls.map(([, second = ""]) => second).join("");
-  return buttons === "" ? "" : `<div class="pair actions">${buttons}</div>${choices}`;
+  // A menu opens right below the row of buttons.
+  const choices = controls
+    .toSorted(([a], [b]) => Number(a === "") - Number(b === ""))
+    .map(([, second = ""]) => second);
+  return (buttons && `<div class="pair actions">${buttons}</div>`) + choices.join("");
 }
 
 function snoozeControl({ all }: OpenView, context: ControlsContext): Control {
@@ -295,29 +301,32 @@ function silenceControl(
   }
   const isShort = first.ms - now.ms < ACK_SILENCE_MS;
   const length = isShort ? `until ${at(first)}` : `for ${formatDuration(ACK_SILENCE_MS)}`;
+  const limit = isShort
+    ? `at most until ${at(first)}`
+    : `at most ${formatDuration(ACK_SILENCE_MS)}`;
+  const both = (action: string, what: string): string =>
+    button(action + UNTIL_RESOLVED, `${what} until resolved, ${limit}`) +
+    button(action, `${what} ${length}`);
   const hasChoice = claim.tags === undefined && all.length > own.length;
   const severity = levelName(shownLevel(all)).toLowerCase();
   const ofGroup = options.every(({ possible }) => possible) ? silenceScope : undefined;
   if (ofGroup && spansRules(ofGroup)) {
     const rules = rulesOf(all);
     return menu("silence", "Silence…", [
-      button(
-        "silence rules",
-        `Only ${rules.length > 1 ? "these rules" : "this rule"}, ${length}`,
-        "act large wide",
-      ),
+      both("silence rules", rules.length > 1 ? "Only these rules," : "Only this rule,"),
       `<p class="foot wide">That also mutes later alerts of ${text(listed(rules))} in this group, up to the severity ${severity}.</p>`,
-      button("silence", `Every rule of this group, ${length}`, "act large wide"),
+      both("silence", "Every rule of this group,"),
     ]);
   }
   const scope = ofGroup
     ? `<p class="foot">Silence also mutes later alerts of this group, up to the severity ${severity}.</p>`
     : restNote(all, options);
-  if (!hasChoice && undo === undefined) return [button("silence", `Silence ${length}`), scope];
+  if (!hasChoice && undo === undefined)
+    return ["", `<div class="pair">${both("silence", "Silence")}</div>${scope}`];
   const isOwnPossible = hasChoice && own.some((alert) => silenceOf(alert).possible);
   return menu("silence", "Silence…", [
-    ...(isOwnPossible ? [button("silence", `This alert, ${length}`)] : []),
-    button("silence all", `${all.length === 1 ? "The alert" : `All ${all.length}`}, ${length}`),
+    ...(isOwnPossible ? [both("silence", "This alert,")] : []),
+    both("silence all", all.length === 1 ? "The alert," : `All ${all.length},`),
     ...(undo ? [undo] : []),
   ]);
 }

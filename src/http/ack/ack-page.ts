@@ -2,9 +2,10 @@
 
 import { levelName } from "#alert/level.ts";
 import { alertTitle } from "#alert/message/alert-title.ts";
-import { alertView, ruleOf } from "#alert/message/alert-view.ts";
+import { alertView, descriptionAmong, ruleOf } from "#alert/message/alert-view.ts";
 import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
 import { ACK_PATH } from "#domain/http/ack-path.ts";
+import { latestSuffix } from "#domain/latest-values.ts";
 import { pageTitle } from "#domain/page-title.ts";
 import {
   type AckView,
@@ -14,6 +15,7 @@ import {
   type OpenView,
   type ResolvedView,
 } from "#incidents/links/ack-view.ts";
+import { pluralize } from "#lib/formats/readable.ts";
 import { lengthText } from "#oncall/report/format.ts";
 import type { Services } from "../services.ts";
 import { type ControlsContext, renderControls } from "./ack-controls.ts";
@@ -115,8 +117,8 @@ async function renderFiring(
   const isOwnResolved = claim.tags === undefined && !isSingle;
   const title = titleOf(main, claim.tags);
   const parts = [
-    header(main, title, context),
-    firstAlert(all),
+    header(main, text(title) + (main.length === 1 ? latestOf(main, services) : ""), context),
+    outageLine(context, services) ?? firstAlert(all),
     isOwnResolved
       ? "<p>The alert of your notification has been resolved, but other alerts of its incident are firing.</p>"
       : "",
@@ -139,12 +141,19 @@ function titleOf(alerts: readonly Located[], tags?: Readonly<Record<string, stri
   return plain(pageTitle({ id: only.id, message }));
 }
 
+/** Returns HTML. */
+function latestOf([alert]: readonly Located[], { delivery }: Uses): string {
+  const latest = alert && delivery.latestValues(alert.topic, alert.state);
+  const escaped = latest && { ...latest, values: text(latest.values) };
+  return latestSuffix(escaped, (ms) => at({ ms, ns: 0 }));
+}
+
 function startOf(alerts: readonly Located[]) {
   return alerts.map(beganAt).reduce((a, b) => (b.ms < a.ms ? b : a));
 }
 
-/** `alerts` has the most severe one first. */
-function header(alerts: readonly FiringAlert[], title: string, { now }: ControlsContext): string {
+/** `alerts` has the most severe one first. `heading` is HTML. */
+function header(alerts: readonly FiringAlert[], heading: string, { now }: ControlsContext): string {
   const views = alerts.map(({ state, topic }) => alertView(topic, state));
   const [[worst], [first]] = [alerts, views];
   if (worst === undefined || first === undefined) return "";
@@ -163,10 +172,18 @@ function header(alerts: readonly FiringAlert[], title: string, { now }: Controls
   });
   const about =
     byRule.length === 1
-      ? descriptionOf(first.description) + linkList(first.links)
+      ? descriptionOf(descriptionAmong(first, views.length)) + linkList(first.links)
       : ruleLines.join("");
   return `<header>${stateLine(level, startOf(alerts), now.ms)}
-<h1>${text(title)}</h1><p class="tags">${tags}</p>${about}</header>`;
+<h1>${heading}</h1><p class="tags">${tags}</p>${about}</header>`;
+}
+
+function outageLine({ outage }: ControlsContext, { pages }: Uses): string | undefined {
+  if (outage === undefined) return undefined;
+  const { alerts, first, location, own, rules } = outage;
+  const size = `${own === 1 ? "One" : own} of ${alerts} alerts of ${pluralize(rules, "rule")}`;
+  const link = pages === undefined ? "" : ' <a class="link" href="../#alerts">View alerts</a>';
+  return `<p><b>${size} at ${text(location)}.</b> First: ${text(first)}.${link}</p>`;
 }
 
 /** The first alert need not be the cause, so the line claims only the order. */
@@ -192,7 +209,7 @@ function alertList(
   heading: string,
   alerts: readonly FiringAlert[],
   { claim: { tags: _, ...claim }, names }: ControlsContext,
-  { ackLinks }: Uses,
+  services: Uses,
 ): string {
   const byRule = [...Map.groupBy(alerts, ({ state, topic }) => ruleOf(topic, state)).values()];
   // Every rule gets its share of the list, so that a storm does not hide the others.
@@ -202,9 +219,9 @@ function alertList(
     .flatMap((ofRule) => ofRule.slice(0, share))
     .map((alert) => {
       const { ack, state, topic } = alert;
-      const url = ackLinks.urlOf({ ...claim, topic, id: state.id, time: beganAt(alert) });
+      const url = services.ackLinks.urlOf({ ...claim, topic, id: state.id, time: beganAt(alert) });
       const token = url.slice(url.lastIndexOf(ACK_PATH) + ACK_PATH.length);
-      const title = text(titleOf([alert]));
+      const title = text(titleOf([alert])) + latestOf([alert], services);
       const level = levelName(state.level).toLowerCase();
       const who =
         ack && assignees.size > 1 ? ` <small>acknowledged by ${nameOf(ack, names)}</small>` : "";

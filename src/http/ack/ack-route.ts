@@ -29,6 +29,7 @@ import {
   reassignTargets,
   withSkipped,
 } from "#incidents/links/changes.ts";
+import { outageOf } from "#incidents/links/link-outage.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { scopeOf, silenceOptions } from "#incidents/links/silencing.ts";
 import { notFound } from "../errors.ts";
@@ -140,6 +141,7 @@ async function respondToClaim(
     silenceOf: silenceOptions(services),
     silenceScope: view.kind === "open" ? scopeOf(claim, view.all, services) : undefined,
     targetsOf: (alerts: readonly FiringAlert[]) => reassignTargets(alerts, claim, services),
+    outage: view.kind === "open" ? await outageOf(view.all, services) : undefined,
     canNote: services.actions.isEnabled,
     answers: view.kind === "open" ? await notificationsOf(view.all, services) : [],
     skipped,

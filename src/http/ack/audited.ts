@@ -4,6 +4,7 @@
  */
 
 import type { AlertName } from "#alert/acks/ack-service.ts";
+import type { SilenceEdit } from "#silences/feature.ts";
 import { audit, type Origin } from "../middleware/audit.ts";
 import { pathPart } from "../response.ts";
 import type { Services } from "../services.ts";
@@ -16,7 +17,7 @@ export function auditedServices<S extends Uses>(
   origin: Origin,
   person: string | undefined,
 ): S {
-  const { acks, silences, oncall, log } = services;
+  const { acks, selfEnding, silences, oncall, log } = services;
   const logged = async <T extends { readonly kind: string }>(
     editing: Promise<T>,
     verb: string,
@@ -29,6 +30,13 @@ export function auditedServices<S extends Uses>(
     audit(log, origin, { user, action: "useAckLink", object: path, more: { verb } });
     return edit;
   };
+  const created = (editing: Promise<SilenceEdit>, author: string): Promise<SilenceEdit> =>
+    logged(
+      editing,
+      "create",
+      (edit) => `/alerts/silences/${edit.kind === "done" ? edit.silence.id : ""}`,
+      author,
+    );
   return overriding<Uses>(services, {
     acks: overriding(acks, {
       take: (alert, draft) => logged(acks.take(alert, draft), "ack", pathOf(alert), draft.who),
@@ -38,14 +46,11 @@ export function auditedServices<S extends Uses>(
       note: (alert, draft) => logged(acks.note(alert, draft), "note", pathOf(alert), draft.who),
     }),
     silences: overriding(silences, {
-      create: (draft, id) =>
-        logged(
-          silences.create(draft, id),
-          "create",
-          (edit) => `/alerts/silences/${edit.kind === "done" ? edit.silence.id : ""}`,
-          draft.author,
-        ),
+      create: (draft, id) => created(silences.create(draft, id), draft.author),
       expire: (id, by) => logged(silences.expire(id, by), "expire", `/alerts/silences/${id}`),
+    }),
+    selfEnding: overriding(selfEnding, {
+      create: (draft) => created(selfEnding.create(draft), draft.author),
     }),
     oncall: overriding(oncall, {
       swaps: overriding(oncall.swaps, {

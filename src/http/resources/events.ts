@@ -141,6 +141,7 @@ function presenter(
     const { id, level, message, duration, tags } = state;
     const time = dataTimeOf(state);
     const { rule, severity, summary, description, links } = alertView(topic, state);
+    const latest = delivery.latestValues(topic, state);
     const isDetailed = detailed.has(alert);
     const timeline = isDetailed ? timelineIn(topic, id) : undefined;
     const ack = asResponse(acks.of({ topic, id }, state));
@@ -161,6 +162,10 @@ function presenter(
       rule,
       severity,
       summary: summary === message ? undefined : summary,
+      latest: latest && {
+        values: latest.values,
+        ...(latest.asOfMs !== undefined && { "as-of": formatTime(Math.floor(latest.asOfMs), 0) }),
+      },
       description: description || undefined,
       links: links.length === 0 ? undefined : links,
       incident: {

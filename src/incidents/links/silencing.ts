@@ -72,12 +72,17 @@ export type Silencing =
   | { readonly kind: "unchanged" }
   | { readonly kind: "refused"; readonly error: string };
 
+interface SilenceChoice {
+  readonly extent?: "group" | "rules";
+  readonly endsWithAlerts?: boolean;
+}
+
 export async function silenceAlerts(
   claim: AckClaim,
   alerts: readonly Located[],
   author: string,
   services: Runtime & RouteReads & SilenceFeature,
-  extent: "group" | "rules" = "group",
+  { extent = "group", endsWithAlerts = false }: SilenceChoice = {},
 ): Promise<Silencing> {
   const optionsOf = silenceOptions(services);
   const wanted = alerts.flatMap((alert) => {
@@ -99,7 +104,7 @@ export async function silenceAlerts(
   const batch = lists.length > 1 && { batch: uuid4(services.random) };
   const edits = await Promise.all(
     lists.map((matchers) =>
-      services.silences.create({
+      (endsWithAlerts ? services.selfEnding : services.silences).create({
         matchers,
         starts: services.clock.now(),
         ends: until,

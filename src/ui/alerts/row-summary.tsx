@@ -6,6 +6,7 @@ import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { useShowsTopics } from "../layout/topic-usage.ts";
 import { type Alert, compareLabels, type Fold, shortTopic } from "./alert.ts";
+import { Latest } from "./latest.tsx";
 
 interface Props {
   readonly fold: Fold;
@@ -73,6 +74,7 @@ function Title({ alert }: { alert: Alert }) {
   return (
     <a href={pageOf(alert)} dir="auto">
       {escapeHidden(alert.title)}
+      <Latest latest={alert.latest} />
     </a>
   );
 }
@@ -86,6 +88,7 @@ function Rules({ alerts, hasCounts }: { alerts: readonly Alert[]; hasCounts: boo
           <Name>{rule}</Name> {hasCounts && <span class="count">{length}</span>}{" "}
           <span class="first-message" dir="auto">
             {escapeHidden(first.title)}
+            <Latest latest={first.latest} />
           </span>
         </a>
       ),

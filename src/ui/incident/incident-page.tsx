@@ -10,6 +10,8 @@ import { pageTitle } from "#domain/page-title.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { formatLabels } from "#matchers/label-text.ts";
 import { useAckActions } from "../acks/use-ack-actions.tsx";
+import type { Alert } from "../alerts/alert.ts";
+import { Latest } from "../alerts/latest.tsx";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";
 import { CopyButton } from "../components/copy-button.tsx";
@@ -68,7 +70,10 @@ export function IncidentPage({ route }: { route: Route }) {
     <>
       <StaleWarning polled={polled} />
       <div class="event-body">
-        <Summary {...{ subject, task, now }}>
+        <Summary
+          {...{ subject, task, now }}
+          latest={(selected?.alert ?? (whole?.size === 1 ? explained : undefined))?.latest}
+        >
           {explained && <Explanation alert={explained} isNamed={!selected} />}
         </Summary>
         <Chart {...{ subject, alert, task, now }} />
@@ -90,7 +95,11 @@ export function IncidentPage({ route }: { route: Route }) {
             </NextSteps>
           )}
           {incident && (whole || incident.size > 1) && (
-            <Alerts {...{ incident, now }} wholeLink={selected && linkTo("incident", query)} />
+            <Alerts
+              {...{ incident, now }}
+              firing={group.all}
+              wholeLink={selected && linkTo("incident", query)}
+            />
           )}
         </div>
         <div>
@@ -116,13 +125,15 @@ const ALERTS_SHOWN = 8;
 
 interface AlertsProps {
   readonly incident: Incident;
+  readonly firing: readonly Alert[];
   readonly now: number;
   /** Set while one alert is selected. */
   readonly wholeLink: string | undefined;
 }
 
-function Alerts({ incident: { alerts, size }, now, wholeLink }: AlertsProps) {
+function Alerts({ firing, incident: { alerts, size }, now, wholeLink }: AlertsProps) {
   const [isExpanded, setExpanded] = useState(false);
+  const latest = new Map(firing.map((one) => [`${one.topic} ${one.id}`, one.latest]));
   return (
     <section class="explanation">
       <h2 class="caption">{pluralize(size, "alert")} in this incident</h2>
@@ -139,6 +150,7 @@ function Alerts({ incident: { alerts, size }, now, wholeLink }: AlertsProps) {
               <LevelIcon level={ended === null ? level : "OK"} />
               <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
                 {escapeHidden(pageTitle({ id, message: summary }))}
+                <Latest latest={latest.get(`${topic} ${id}`)} />
               </a>
               <span>
                 {formatDuration((ended === null ? now : Date.parse(ended)) - Date.parse(began))}

@@ -3,8 +3,9 @@
 import type { RenderableProps } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { RecipientStatus } from "#api/notifications.ts";
+import { latestText } from "#domain/latest-values.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { formatCount, formatDuration } from "../components/format.ts";
+import { formatCount, formatDuration, formatTime } from "../components/format.ts";
 import { LabelChip } from "../components/label-chip.tsx";
 import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { LevelTimeline } from "../components/level-timeline.tsx";
@@ -27,8 +28,9 @@ export function Summary({
   subject,
   task,
   now,
+  latest,
   children,
-}: RenderableProps<{ subject: Subject; task: string; now: number }>) {
+}: RenderableProps<{ subject: Subject; task: string; now: number; latest: Alert["latest"] }>) {
   const { description, labels, links } = subject;
   const title = escapeHidden(subject.title);
   useEffect(() => setTitle(title), [title]);
@@ -36,7 +38,7 @@ export function Summary({
     <div class="wide">
       <BackLink page="alerts">Alerts</BackLink>
       <State {...subject} now={now} />
-      <Title text={title} />
+      <Title text={title + escapeHidden(latestText(latest, formatTime))} />
       {description !== "" && (
         <p class="description" dir="auto">
           {description}

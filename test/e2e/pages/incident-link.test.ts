@@ -128,7 +128,7 @@ describe.skipIf(missing !== undefined)(`the page of an incident ${missing ?? ""}
       ],
     ]);
     await page.getByRole("button", { name: /Undo/ }).tap();
-    await shows(page, /Silence until/);
+    await shows(page, /Silence until resolved/);
 
     await tap(page, "Acknowledge all 75");
     await shows(page, "Ben and Chris will not be notified");

@@ -243,3 +243,51 @@ test("a personal link stops working when its person is deleted", async () => {
   expect(ack()).toBeUndefined();
   expect((await visit(url)).status).toBe(200);
 });
+
+test("the first silence button ends with the alerts, and the second has a fixed end", async () => {
+  const { visit, url, silences, services } = await opened();
+  const page = await textOf(await visit(url));
+  const buttons = [...page.matchAll(/value="(silence[^"]*)"[^>]*>(?:<span>)?([^<]*)/g)];
+  expect(buttons.map(([, , label]) => label)).toEqual([
+    "Silence until resolved, at most 2 h",
+    "Silence for 2 h",
+  ]);
+  for (const [, action] of buttons) {
+    await visit(url, { do: action });
+    await visit(url, { do: "undo" });
+  }
+  const options = silences.list().map(({ id }) => services.selfEnding.get(id) !== undefined);
+  expect(options).toEqual([true, false]);
+});
+
+test("the page names its outage, without the texts of other alerts or the alerts of other teams", async () => {
+  const { alerts, fake, visit } = await opened();
+  const raise = async (topic, id, tags) => {
+    alerts.clock.advance(1_000);
+    const time = { ms: alerts.clock.now().ms, ns: 0 };
+    const own = {
+      topic,
+      id,
+      time,
+      level: 3,
+      message: `${id} failed`,
+      tags: { site: "fra", ...tags },
+    };
+    alerts.ownership.publish(event(own), "cluster");
+    await quiet();
+  };
+  await raise("secret", "vault", { alertname: "Breach", team: "security" });
+  await raise("network", "sw1", { alertname: "SwitchDown" });
+  await raise("t", "shop", { alertname: "ProbeFailed", team: "web" });
+  const url = fake.sent.at(-1).event.ackUrl;
+  expect(await textOf(await visit(url))).not.toContain("site=fra.");
+
+  await raise("hosts", "web1", { alertname: "HostDown", team: "web" });
+  await raise("hosts", "web2", { alertname: "HostDown", team: "web" });
+  await raise("hosts", "web3", { alertname: "HostDown", site: "ber" });
+  const page = await textOf(await visit(url));
+  expect(page).toContain("One of 4 alerts of 3 rules at site=fra.</b> First: SwitchDown.");
+  expect(page).not.toMatch(/sw1|web1|vault|Breach/);
+  await visit(url, { do: "take all" });
+  expect(alerts.service.acks.of("hosts", "web1")).toBeUndefined();
+});

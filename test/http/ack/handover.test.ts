@@ -269,6 +269,7 @@ test("an alert that returns during a reassignment does not ask its assignee to r
   const facts = {
     acks,
     stateOf: (...alert) => topics.event(...alert),
+    latestValues() {},
     passedOver: () => [],
     isLaterMethod: () => false,
     person() {},

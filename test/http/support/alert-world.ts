@@ -11,6 +11,7 @@ import { AckLinks, ackKeys } from "#auth/ack-links.ts";
 import type { TokenActionServices } from "#http/ack/token-actions.ts";
 import type { Paging } from "#oncall/feature.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
+import { SelfEndingSilences, selfEndingSilences } from "#silences/self-ending.ts";
 import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
@@ -131,6 +132,13 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     ),
     delivery: service.reports,
     silences,
+    selfEnding: new SelfEndingSilences({
+      ...fakes,
+      clock,
+      silences,
+      topics: service.topics,
+      table: new MemoryTable(selfEndingSilences),
+    }),
     acks,
     ackLinks,
     oncall,

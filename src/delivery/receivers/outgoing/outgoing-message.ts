@@ -111,6 +111,10 @@ function alertOf(
     previousLevel,
     sinceMs: Math.min(startMs, time.ms - Number(event.duration) / 1e6),
     ...(hasResolved && { resolvedMs: dataTimeOf(state).ms }),
+    latest:
+      state?.level === event.level
+        ? facts?.latestValues(event.topic, { ...event, task: event.taskName })
+        : undefined,
     acknowledgedBy: assigneeOf(event) ?? "",
     ...response,
     remark: remarks.filter(Boolean).join("; "),
