@@ -58,3 +58,18 @@ test("the doctor lists health alerts, except those it checks itself", async () =
     "alerting: Only 11 MiB are free on the disk of a",
   ]);
 });
+
+test("hosts that write to several Kafka partitions are one note, and no problem", async () => {
+  const members = [["db1", "web1"], ["db1"], undefined].map((splitHosts) => ({
+    setup: { status: { splitHosts } },
+  }));
+  const doctor = withAlertFindings(
+    { examine: async () => ({ members, problems: [] }) },
+    { openAlerts: { all: async () => [] }, orphans: { learn: async () => {}, why: () => "" } },
+  );
+  const { notes, problems } = await doctor.examine();
+  expect(problems).toEqual([]);
+  expect(notes.map(({ problem }) => problem)).toEqual([
+    expect.stringMatching(/several Kafka partitions.*: db1(,| and) web1$/),
+  ]);
+});

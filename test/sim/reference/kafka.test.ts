@@ -111,6 +111,18 @@ test("without any checkpoint, the reread covers a .for()", () => {
   expect(sent(played(plan), "delayed")).toEqual(forAll("CRITICAL 110"));
 });
 
+test("without any checkpoint, a deadman that was firing resolves when its host returns", () => {
+  const faults = [fault("lost disk", 0, 100, 5)];
+  const valueAt = (host, second) => (host === "a" && second > 12 && second < 130 ? undefined : 0);
+  const play = played(
+    planOf(
+      { dead: DEADMAN },
+      { members: 2, faults: [...faults, fault("lost disk", 1, 100, 5)], valueAt, seconds: 150 },
+    ),
+  );
+  expect(levels(play, "dead")).toEqual(["a: CRITICAL OK"]);
+});
+
 test("a takeover waits for the only member that has the checkpoint", () => {
   const faults = [fault("lost disk", 0, 80, 2), fault("power off", 1, 80, 40)];
   const plan = planOf({ long: DURATION }, { members: 2, faults, seconds: 140 });
