@@ -43,9 +43,9 @@ const UPSTREAM_TERMS =
 const FIRST_TUTORIAL = "docs/getting-started.md";
 
 const ON_CALL = [
-  /"topic":"anna-[0-9a-f]{24}".*\/tap".*The shop is down/,
+  /"topic":"anna-[0-9A-Za-z]{20}".*\/tap".*The shop is down/,
   /\+12025550101 .*<Say>The test was successful/,
-  ...["ben", "chris"].map((name) => new RegExp(`"topic":"${name}-[0-9a-f]{24}"`)),
+  ...["ben", "chris"].map((name) => new RegExp(`"topic":"${name}-[0-9A-Za-z]{20}"`)),
 ];
 
 /** What the receivers must get, because the page promises it. */
