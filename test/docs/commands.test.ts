@@ -18,7 +18,8 @@ const NAMED = new Set(
   ["README.md", ...manualPages()].flatMap((path) =>
     [...readFileSync(path, "utf8").matchAll(/^ *```[\s\S]*?^ *```$|`([^`\n]+)`/gm)]
       .map(([, command = ""]) => command)
-      .filter((command) => PROGRAMS.test(command)),
+      // The simulator needs the repository. `known-faults.md` uses it to replay seeds that fail.
+      .filter((command) => PROGRAMS.test(command) && !command.startsWith("./scripts/sim ")),
   ),
 );
 

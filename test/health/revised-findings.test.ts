@@ -7,7 +7,7 @@ import { withAlertFindings } from "#health/doctor/alert-findings.ts";
 test("the doctor reports the text that another member has given a health alert", async () => {
   let state = { id: "input:split", level: WARNING, tags: { kind: "input" }, message: "cpu" };
   const doctor = withAlertFindings(
-    { examine: async () => ({ problems: [] }) },
+    { examine: async () => ({ members: [], problems: [] }) },
     {
       async refreshStates() {
         state = await Promise.resolve({ ...state, message: "cpu, disk" });

@@ -77,6 +77,10 @@ test("the number and name of each RPC call never change", () => {
     "48 read-standing",
     "49 read-silence-matches",
     "50 compare-disk",
+    "51 find-checkpoint",
+    "52 read-checkpoint",
+    "53 copy-checkpoint",
+    "54 read-absences",
   ]);
 });
 

@@ -203,6 +203,6 @@ describe.skipIf(missing !== undefined)(`in at most three clicks ${missing ?? ""}
     await gone.kill("SIGKILL");
     await click(page.getByRole("link", { name: new RegExp(`${host} (?:failed|dead)`) }));
     await click(page.getByRole("link", { name: "Check readiness" }));
-    await page.getByText(`${host} is not running`).waitFor();
+    await page.getByText(`${host}: it is not running`).waitFor();
   });
 });
