@@ -228,7 +228,7 @@ const ONE_RECEIVER: Problem = {
 const OPEN_HINT =
   "set [http] auth-enabled = true and add users, even if a proxy exposes only /ack/";
 const BEHIND_HINT =
-  "add members with the same group, up to the number of partitions; kapacitor_kafka_lag at /metrics shows the lag";
+  "add members with the same group, up to the number of partitions, or end a producer's open transaction; kapacitor_kafka_lag at /metrics shows the lag";
 const CONTESTED_HINT =
   "remove the key from [[influxdb]] on all members and send SIGHUP, so that each member has its own subscription";
 const SILENT_HINT =

@@ -23,7 +23,7 @@ export function lagProblems(progress: readonly PartitionProgress[]): readonly In
     const which = `${numbers.length > 1 ? "partitions" : "partition"} ${numbers.join(", ")}`;
     return {
       name: `Kafka topic ${topic}`,
-      problem: `is lagging on ${which}, whose alerts are late and whose silent hosts are not reported`,
+      problem: `is lagging at least on ${which}, whose alerts are late and whose silent hosts are not reported`,
       isBlind: own.some(isHeld),
       isOnlyHeld: !own.some(isLagging),
     };
