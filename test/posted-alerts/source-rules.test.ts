@@ -315,7 +315,7 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
     let pages = 0;
     for (const request of requests) {
       site.post(
-        [request].flat().map(({ up, second }) => ({ up, at: `${start + second}` })),
+        [request].flat().map(({ up, second, at = `${start + second}` }) => ({ up, at })),
         FEED,
       );
       pages += site.pagesAfter(10);
@@ -331,7 +331,14 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
     ["a list whose outage ended long ago", [history.slice(1)], 0, "resolved"],
     ["a list with a recovery next year", [[down(0), up(YEAR)]], 1, "firing"],
     ["a list with a recovery 10 hours ahead", [[up(10 * HOUR), down(0)]], 1, "firing"],
-    ["a list with a recovery 20 minutes ahead", [[down(-600), up(1_200)]], 1, "firing"],
+    ["a list from a clock that is 7 minutes fast", [[down(-180), up(420)]], 1, "resolved"],
+    ["a list whose clock was corrected", [[down(2 * HOUR), up(0)]], 1, "resolved"],
+    [
+      "a recovery with Go's unset time",
+      [down(0), { up: true, at: "0001-01-01T00:00:00Z" }],
+      1,
+      "resolved",
+    ],
     ["a list in local time", [[up(2 * HOUR), down(2 * HOUR - 60)]], 0, "resolved"],
     ["a list in local time after a long outage", [down(0), [up(2 * HOUR), down(0)]], 1, "resolved"],
     ["a list with an outage next year", [[down(YEAR), up(0)]], 1, "firing"],

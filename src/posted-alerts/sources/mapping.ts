@@ -189,7 +189,8 @@ export class Mapping {
         },
         url: optional("url"),
         ...(statedMs !== undefined && {
-          atMs: statedMs,
+          // Go writes an unset time as the year 1.
+          atMs: statedMs > 0 ? statedMs : undefined,
           messageId: `${time} ${severity}`,
           mayReuseId: statedMs < this.#clock.now().ms - RESET_CLOCK_MS,
         }),

@@ -18,8 +18,8 @@ const RETRY_DELAY_MS = 45 * MINUTE_MS;
 const isWild = (ms: number, nowMs: number): boolean => ms > nowMs + ZONE_AHEAD_MS + CLOCK_ERROR_MS;
 
 /**
- * Leaves out each report whose alert has a newer one in the request. Local and wild times are each
- * compared only with their like, and the rest is ordered so that they mute nothing.
+ * Leaves out each report whose alert has a newer one in the request. Present, local and wild times are
+ * each compared only with their like. The rest keeps its order, except that a wild time mutes nothing.
  */
 export function newestOf(reports: readonly Report[], nowMs: number): readonly Report[] {
   const aheadOf = ({ atMs = 0, isOrdinal }: Report): number =>
@@ -30,7 +30,10 @@ export function newestOf(reports: readonly Report[], nowMs: number): readonly Re
     const newestMs = Math.max(...group.flatMap(({ atMs }) => atMs ?? []));
     return group.filter(({ atMs = newestMs }) => atMs === newestMs);
   });
-  const rankOf = (one: Report): number => (one.status === "resolved" ? -1 : 1) * aheadOf(one);
+  const rankOf = (one: Report): number => {
+    if (!isWild(one.atMs ?? 0, nowMs)) return 0;
+    return one.status === "resolved" ? -1 : 1;
+  };
   return [...newest].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
