@@ -1,6 +1,7 @@
 /** Follows an escalation beyond its first page, and finds the steps that add less than they suggest. */
 
 import { type Service, wakesOf } from "#domain/waking.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { escalationGaps, type NamedEscalation } from "#oncall/escalation-gaps.ts";
 import type { PersonDefinition, Span } from "#oncall/person.ts";
 import { dutyAt, type ScheduleRecords } from "#oncall/schedule.ts";
@@ -28,10 +29,11 @@ export function escalationNotes(
 ): readonly Note[] {
   const [name, { steps }] = escalation;
   const notes = new Map<string, Note>();
-  for (const { rota, says, who } of escalationGaps(records, escalation, span)) {
-    if (who === undefined) continue;
+  for (const { from, rota, says, who } of escalationGaps(records, escalation, span)) {
+    if (who === undefined || notes.has(says)) continue;
+    const text = from > span.from ? `${says}, from ${formatLocalTime("UTC", from)} UTC` : says;
     const advice = "change the order or the start of one rota, or arrange a swap";
-    notes.set(says, { text: says, advice, place: { page: "rota", id: rota } });
+    notes.set(says, { text, advice, place: { page: "rota", id: rota } });
   }
   for (const turns of turnsDuring(records, steps, span))
     for (const [earlier, later] of sharedPhones(turns, methodsOf)) {

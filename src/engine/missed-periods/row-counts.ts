@@ -124,7 +124,7 @@ export function nullableSums(text: string): readonly string[] {
   const code = withoutTexts(text);
   if (/\bgroup\s+by\b/i.test(code)) return [];
   return columnsOf(code).flatMap(({ expression, names }) =>
-    /\bsum\s*\(/i.test(expression) && !/\b(?:coalesce|ifnull|nvl)\s*\(/i.test(expression)
+    /\bsum\s*\(/i.test(expression) && !/\b(?:coalesce|ifnull|nvl)\s*\(.*\bsum\b/is.test(expression)
       ? names
       : [],
   );

@@ -2,7 +2,7 @@
 
 import type { Silence } from "#api/silences.ts";
 import { silencesOf } from "#matchers/by-id.ts";
-import { isUnacknowledged } from "../acks/ack-format.ts";
+import { awaitsResponse, isUnacknowledged } from "../acks/ack-format.ts";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { useCanRespond } from "../api/user.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -129,7 +129,7 @@ function AckButton({
       </button>
     );
   }
-  const unacknowledged = alerts.filter(isUnacknowledged);
+  const unacknowledged = alerts.filter(size === 1 ? isUnacknowledged : awaitsResponse);
   if (unacknowledged.length > 0) {
     return (
       <button

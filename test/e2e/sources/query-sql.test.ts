@@ -182,7 +182,7 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
       const low = '.crit(lambda: "n" < 100.0)';
       expect([
         await count("sum(cost)", low),
-        await count("sum(cost)", '.warn(lambda: 5.0 >= "n")'),
+        await count("sum(coalesce(cost, 0))", '.warn(lambda: 5.0 >= "n")'),
       ]).toEqual([1, 1]);
       expect([
         await count("coalesce(sum(cost), 0)", low),
