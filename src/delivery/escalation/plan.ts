@@ -180,7 +180,9 @@ class OnCallPlan implements Plan {
     const { firstMs, stage } = pageAfter(this.#own, order, atMs, isOfStep && !isAhead);
     const ongoing = shared.firstMs === firstMs && shared.stage === stage ? undefined : shared;
     // The time of a handoff is not stored, because an edit of the schedule can change it.
-    return { roundMs: roundMs > order.sinceMs ? roundMs : 0, firstMs, stage, ongoing };
+    const storedMs = roundMs > order.sinceMs ? roundMs : 0;
+    // The round may have begun on a member whose clock is ahead, and this page still belongs to it.
+    return { roundMs: storedMs, firstMs: Math.max(firstMs, storedMs), stage, ongoing };
   }
 
   /** Without steps or loops, a contact method gets only one page in each round. */

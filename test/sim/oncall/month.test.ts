@@ -35,6 +35,7 @@ test.each([
     140069,
     1,
   ],
+  ["a reassignment's page just before an unacknowledgement is not the person's turn", 300076, 1],
   ["a rejected page in an earlier round does not escalate to the next person", 989, 3],
 ])("%s", (_, seed, members) => {
   expect(playMonth(randomPlan(seed, members)).violations).toEqual([]);
