@@ -20,7 +20,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   ...HANDOVER_BUGS,
   // A member that takes a Kafka partition over ignores its checkpoint.
   "no-kafka-checkpoints": {
-    failingTest: ["test/sim/reference/kafka.test.ts", "three members that read Kafka send"],
+    failingTest: ["test/sim/reference/kafka.test.ts", "a duration that is longer than any reread"],
     replacements: [
       [
         "agreement/checkpoints/checkpoint-service.ts",
