@@ -49,6 +49,9 @@ export const NoisyRule = named("NoisyRule", {
   woke: integer("The number of this rule's alerts that woke someone."),
   incidents: optional(integer()),
   last: time(),
+  host: optional(
+    object({ name: string("A host that has raised most of the alerts."), alerts: integer() }),
+  ),
   change: nullable(RuleChange),
   why: string(),
 });

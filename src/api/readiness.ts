@@ -1,6 +1,7 @@
 /** The readiness report, which is a part of the doctor's response. */
 
 import type { Static } from "@sinclair/typebox";
+import { RuleTitle } from "./rule-files.ts";
 import { duration, oneOf, string, time } from "./scalars.ts";
 import { list, named, object, optional } from "./schema.ts";
 
@@ -31,6 +32,7 @@ export type ReadinessFinding = Static<typeof ReadinessFinding>;
 export const ReadinessRule = named("ReadinessRule", {
   ...origin,
   wakes: oneOf([...WAKES, "never-critical"]),
+  title: optional(RuleTitle),
   results: list(string(), "What its critical alerts do, with the worst result first."),
   routes: optional(list(string(), "The receivers and handlers that get its critical alerts.")),
   woken: optional(list(string(), "Whom they wake now.")),

@@ -3,7 +3,7 @@
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, flag, query } from "./endpoint.ts";
 import { FormValues, RuleForm } from "./rule-form.ts";
-import { integer, number, oneOf, string } from "./scalars.ts";
+import { boolean, integer, number, oneOf, string } from "./scalars.ts";
 import { list, map, named, object, optional, optionals } from "./schema.ts";
 import { Diagnostic, Measurement, WITH_FORM } from "./scripts.ts";
 import { TaskStatus } from "./tasks.ts";
@@ -85,6 +85,9 @@ export const RuleFormAnswer = object({
 });
 export type RuleFormAnswer = Static<typeof RuleFormAnswer>;
 
+export const RuleTitle = named("RuleTitle", { name: string(), file: string(), severity: string() });
+export type RuleTitle = Static<typeof RuleTitle>;
+
 export const endpoints = {
   "POST /rule-form": {
     id: "previewRuleForm",
@@ -113,7 +116,19 @@ export const endpoints = {
       yaml: flag("Also returns each Prometheus rule as a rule file."),
     }),
     response: object({
-      rules: list(object({ task: string(), condition: string(), yaml: optional(string()) })),
+      rules: list(
+        object({
+          task: string(),
+          condition: string(),
+          title: optional(RuleTitle),
+          "has-past-data": optional(
+            boolean(
+              "False if there is no database from which a backtest could read the rule's data.",
+            ),
+          ),
+          yaml: optional(string()),
+        }),
+      ),
     }),
     errors: [400],
   },

@@ -49,7 +49,7 @@ export async function reportRules(
   const notes: (Note & AlertOrigin)[] = [];
   const severities: UsedSeverity[] = [...postedSeverities(firing)];
   const add = async (
-    { kind, name, samples, severity }: Sampled,
+    { kind, name, samples, severity, title }: Sampled,
     isDisabled = false,
   ): Promise<void> => {
     const all = await slice.map(samples, (sample) => ({
@@ -66,6 +66,7 @@ export async function reportRules(
       kind,
       name,
       wakes: own[0]?.wakes ?? "never-critical",
+      ...(title && { title }),
       results: texts,
       routes: [...new Set(all.flatMap(({ routes = [] }) => routes))],
       woken: [...new Set(all.flatMap(({ wakes, woken }) => (wakes === "yes" && woken) || []))],

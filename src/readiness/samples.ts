@@ -4,6 +4,7 @@ import type { Labels } from "#alert/events/group-notification.ts";
 import { CRITICAL } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { AlertOrigin } from "#api/readiness.ts";
+import type { RuleTitle } from "#api/rule-files.ts";
 import {
   emailTeamOf,
   integrationTeamOf,
@@ -13,6 +14,7 @@ import {
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { JOB_ALERTS, labelsOfJob } from "#posted-alerts/check-ins.ts";
 import { sourceRecords } from "#posted-alerts/sources/definition.ts";
+import { ruleTitleOf } from "#rules/rule-title.ts";
 import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { ReadinessDeps, VisibleTokens } from "./ports.ts";
@@ -29,6 +31,7 @@ export interface Sampled extends AlertOrigin {
   readonly samples: readonly Sample[];
   /** The `severity` label of a Prometheus rule that only warns. */
   readonly severity?: string | undefined;
+  readonly title?: RuleTitle | undefined;
 }
 
 /** Returns `undefined` for a task without an alert node. */
@@ -66,7 +69,7 @@ export function sampleRule(
     critical.length === 0
       ? targets.find(({ tags }) => "alertname" in tags)?.tags["severity"]
       : undefined;
-  return { kind: "rule", name: task.id, samples, severity };
+  return { kind: "rule", name: task.id, samples, severity, title: ruleTitleOf(targets[0]?.node) };
 }
 
 export function sampleCheckIns({ checkIns, receivedAlerts }: ReadinessDeps): readonly Sampled[] {

@@ -5,7 +5,7 @@ import { parseLevel } from "#alert/level.ts";
 import { findOutages } from "#domain/outages.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { coverageOf } from "#silences/silence.ts";
-import { alertOf } from "../../src/ui/alerts/alert.ts";
+import { alertOf, foldIncidents } from "../../src/ui/alerts/alert.ts";
 import { exclusionsOf, outageMatchers } from "../../src/ui/alerts/outage/outage.ts";
 import { axisTimes, timeRangeOf } from "../../src/ui/alerts/time-range.ts";
 
@@ -133,4 +133,23 @@ test.each([
 test("a warning of some hours ago does not shrink a fresh critical alert to a hairline", () => {
   const { from, to } = timeRangeOf([alert("A", 2), alert("B", 180, { level: "WARNING" })], NOW);
   expect((to - from) / 60_000).toBe(8);
+});
+
+test("the row of an outage's first alert leads the other rows of that outage", () => {
+  const recent = (rule, minutes, more) => ({
+    ...alert(rule, 0, more),
+    beganMs: Date.now() - minutes * 60_000,
+  });
+  const alerts = [
+    recent("SwitchDown", 5),
+    recent("HostDown", 4),
+    recent("ReplicaLag", 3),
+    recent("Elsewhere", 1, { site: "ams" }),
+  ];
+  expect(foldIncidents(alerts, new Set()).map(({ first }) => first.rule)).toEqual([
+    "Elsewhere",
+    "SwitchDown",
+    "ReplicaLag",
+    "HostDown",
+  ]);
 });

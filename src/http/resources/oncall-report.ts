@@ -82,7 +82,10 @@ export const oncallReport = [
     };
     const canBacktest = query.tried === true;
     const rules = await noisyRules(month, { canBacktest, zone }, services, request.signal);
-    const described = rules.map((rule) => ({ ...rule, says: formatSuggestion(rule) }));
+    const described = rules.map((rule) => ({
+      ...rule,
+      says: formatHost(rule) + formatSuggestion(rule),
+    }));
     await slice.yieldIfDue();
     const response = reviewOf(report.wakes, people);
     await slice.yieldIfDue();
@@ -162,9 +165,22 @@ function incidentJson(
   return alertJson({ ...incident, notices, message: incidentTitle(incident) }, report, definitions);
 }
 
-function ruleJson({ rule, task, woke, alerts, lastMs, change, why }: NoisyRule): RuleJson {
+function ruleJson({ rule, task, woke, alerts, lastMs, host, change, why }: NoisyRule): RuleJson {
   const shown = change === undefined ? null : { ...change, edit: change.edit ?? null };
-  return { rule, task, woke: alerts, incidents: woke, last: timeText(lastMs), change: shown, why };
+  return {
+    rule,
+    task,
+    woke: alerts,
+    incidents: woke,
+    last: timeText(lastMs),
+    ...(host && { host }),
+    change: shown,
+    why,
+  };
+}
+
+function formatHost({ alerts, host }: NoisyRule): string {
+  return host ? `${host.alerts} of ${alerts} alerts came from ${host.name}; ` : "";
 }
 
 function formatSuggestion({ change, why }: NoisyRule): string {

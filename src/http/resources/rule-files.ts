@@ -1,5 +1,7 @@
 /** `/rule-files`: reads and writes Prometheus rule files for editors. An extension. */
 
+import type { ResponseBody } from "#api/endpoints.ts";
+import type { RuleTitle } from "#api/rule-files.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { RuleContext } from "#rules/prometheus/written-rule.ts";
@@ -11,10 +13,10 @@ import { scriptFor, varsFor } from "../middleware/redact.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"routes" | "tasks">;
+type Uses = Services<"config" | "routes" | "tasks">;
 const route = routesUsing<Uses>();
 
-const conditions = new ScriptCache<string>();
+const conditions = new ScriptCache<{ readonly condition: string; readonly title?: RuleTitle }>();
 
 export const ruleFiles = [
   route("GET /rule-files", async ({ query, user }, services) => {
@@ -30,25 +32,34 @@ export const ruleFiles = [
     if (ids.length > TASK_RUNS_MAX)
       throw badRequest(`too many tasks: the limit is ${TASK_RUNS_MAX}`);
     const { conditionOf } = await import("#rules/rule-condition.ts");
+    const { ruleTitleOf } = await import("#rules/rule-title.ts");
     const { ruleTextOf } = await import("#rules/prometheus/saved-rule-file.ts");
     const { clock, language, tasks } = services;
-    const rules: { task: string; condition: string; yaml?: string }[] = [];
+    const hasInfluxdb = services.config.current().influxdb.some(({ enabled }) => enabled);
+    const rules: ResponseBody<"GET /rule-conditions">["rules"][number][] = [];
     await new TimeSlice(clock).each(
       ids.flatMap((id) => tasks.get(id) ?? []),
       (stored) => {
         // Both are derived from what the user may see, so they reveal no secret.
         const vars = varsFor(user, stored.vars, stored.script) as typeof stored.vars;
         const task = { ...stored, script: scriptFor(user, stored.script), vars };
-        const condition = conditions.get(task, () => {
+        const described = conditions.get(task, () => {
           try {
-            return conditionOf(language.evaluate(task.script, language.parseVars(vars)).nodes);
+            const { nodes } = language.evaluate(task.script, language.parseVars(vars));
+            const title = ruleTitleOf(nodes.at(-1));
+            return { condition: conditionOf(nodes), ...(title && { title }) };
           } catch {
             // The task's own error explains an invalid script.
-            return "";
+            return { condition: "" };
           }
         });
         const yaml = query.yaml ? ruleTextOf(task, contextOf(services)) : undefined;
-        rules.push({ task: task.id, condition, ...(yaml && { yaml }) });
+        rules.push({
+          task: task.id,
+          ...described,
+          "has-past-data": task.type === "batch" || hasInfluxdb,
+          ...(yaml && { yaml }),
+        });
       },
     );
     return { rules };

@@ -50,6 +50,8 @@ export interface Interruption {
   readonly id: string;
   readonly taskName: string;
   readonly rule: string;
+  /** The label `host` or `instance`. */
+  readonly host?: string | undefined;
   readonly group: IncidentGroup;
   /** Equal for the alerts that share a timeline. Valid only within one reader. */
   readonly incident: number;
@@ -175,6 +177,7 @@ export class InterruptionReader {
       id,
       taskName: events.find(({ taskName }) => taskName !== "")?.taskName ?? "",
       rule,
+      host: notified.tags["host"] ?? notified.tags["instance"],
       level: worst.level,
       message: notified.message,
       beganMs,

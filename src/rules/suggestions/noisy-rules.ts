@@ -46,6 +46,7 @@ export interface NoisyRule {
   readonly alerts: number;
   /** When the rule last woke someone. */
   readonly lastMs: number;
+  readonly host?: NoisyHost | undefined;
   readonly change?: RuleChange;
   /** An explanation for the user, such as why nothing can be suggested. May be empty. */
   readonly why: string;
@@ -74,9 +75,31 @@ export async function noisyRules(
     const { rule = "", taskName: task = "" } = some[0] ?? {};
     const lastMs = Math.max(...some.map(firstOf));
     const found = await changeFor(task, some, asked, services, signal);
-    rules.push({ rule, task, woke, alerts: some.length, lastMs, ...found });
+    rules.push({
+      rule,
+      task,
+      woke,
+      alerts: some.length,
+      lastMs,
+      host: noisyHostOf(some),
+      ...found,
+    });
   }
   return rules;
+}
+
+/** A host that has raised most of a rule's alerts. It may need a repair more than the rule needs a change. */
+export interface NoisyHost {
+  readonly name: string;
+  readonly alerts: number;
+}
+
+const HOST_ALERTS_MIN = 3;
+
+export function noisyHostOf(wakes: readonly Pick<Interruption, "host">[]): NoisyHost | undefined {
+  for (const [name, { length: alerts }] of Map.groupBy(wakes, ({ host }) => host))
+    if (name && alerts >= HOST_ALERTS_MIN && 2 * alerts > wakes.length) return { name, alerts };
+  return undefined;
 }
 
 export type Suggestion = Pick<NoisyRule, "change" | "why">;

@@ -4,6 +4,7 @@ import type { HandlerHealth } from "#api/handlers.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import type { Level as LevelName } from "#api/schema.ts";
 import type { LevelChange, ListedEvent, ListedIncident } from "#api/topics.ts";
+import { findOutages, type Outage } from "#domain/outages.ts";
 import { pageTitle } from "#domain/page-title.ts";
 import { durationMs } from "../components/format.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
@@ -158,7 +159,7 @@ export function foldIncidents(
     ];
   });
   const memberRow = (alert: Alert): Fold => ({ ...singleRow(alert), isMember: true });
-  return sortRows(folds).flatMap((fold): Fold[] =>
+  return sortRows(folds, findOutages(alerts, Date.now())).flatMap((fold): Fold[] =>
     unfolded.has(fold.key) ? [{ ...fold, isExpanded: true }, ...fold.all.map(memberRow)] : [fold],
   );
 }
@@ -192,15 +193,28 @@ export const singleRow = (alert: Alert): Fold => ({
 export const urgencyOf = (alerts: readonly Alert[]): number =>
   alerts.reduce((max, one) => (one.acknowledged ? max : Math.max(max, rankOf(one))), RANKS.INFO);
 
-/** Sorts by level, then what needs a person first, then by size, then newest first. */
-function sortRows(folds: Fold[]): readonly Fold[] {
-  return folds.sort(
+export const earliestOf = (alerts: readonly Alert[]): number =>
+  alerts.reduce((ms, { beganMs }) => Math.min(ms, beganMs), Number.POSITIVE_INFINITY);
+
+/**
+ * Sorts by level, then what needs a person first, then by size, then newest first. The row with an
+ * outage's first alert comes before the other rows of that outage.
+ */
+function sortRows(folds: Fold[], outages: readonly Outage<Alert>[] = []): readonly Fold[] {
+  const sorted = folds.sort(
     (a, b) =>
       rankOf(b.first) - rankOf(a.first) ||
       urgencyOf(b.all) - urgencyOf(a.all) ||
       b.size - a.size ||
       b.first.beganMs - a.first.beganMs,
   );
+  for (const { alerts } of outages) {
+    const members = new Set(alerts);
+    const to = sorted.findIndex(({ all }) => all.some((one) => members.has(one)));
+    const from = sorted.findIndex(({ all }) => all.some((one) => one === alerts[0]));
+    if (from > to) sorted.splice(to, 0, ...sorted.splice(from, 1));
+  }
+  return sorted;
 }
 
 /** Returns the label names that are offered under "Group by", the most common first. */

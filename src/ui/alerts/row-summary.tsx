@@ -5,7 +5,7 @@ import { LabelChip } from "../components/label-chip.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { useShowsTopics } from "../layout/topic-usage.ts";
-import { type Alert, compareLabels, type Fold, shortTopic } from "./alert.ts";
+import { type Alert, compareLabels, earliestOf, type Fold, shortTopic } from "./alert.ts";
 import { Latest } from "./latest.tsx";
 
 interface Props {
@@ -79,18 +79,25 @@ function Title({ alert }: { alert: Alert }) {
   );
 }
 
-/** One line for each rule of a group, with the message of its most severe alert. */
+/** One line for each rule of a group, with the message of its most severe alert. The oldest rule leads. */
 function Rules({ alerts, hasCounts }: { alerts: readonly Alert[]; hasCounts: boolean }) {
-  return [...Map.groupBy(alerts, ({ rule }) => rule)].map(
-    ([rule, { 0: first, length }]) =>
-      first && (
-        <a key={rule} class="rule" href={linkTo("incident", { topic: first.topic, id: first.id })}>
-          <Name>{rule}</Name> {hasCounts && <span class="count">{length}</span>}{" "}
-          <span class="first-message" dir="auto">
-            {escapeHidden(first.title)}
-            <Latest latest={first.latest} />
-          </span>
-        </a>
-      ),
-  );
+  const rules = [...Map.groupBy(alerts, ({ rule }) => rule)];
+  return rules
+    .sort(([, a], [, b]) => earliestOf(a) - earliestOf(b))
+    .map(
+      ([rule, { 0: first, length }]) =>
+        first && (
+          <a
+            key={rule}
+            class="rule"
+            href={linkTo("incident", { topic: first.topic, id: first.id })}
+          >
+            <Name>{rule}</Name> {hasCounts && <span class="count">{length}</span>}{" "}
+            <span class="first-message" dir="auto">
+              {escapeHidden(first.title)}
+              <Latest latest={first.latest} />
+            </span>
+          </a>
+        ),
+    );
 }

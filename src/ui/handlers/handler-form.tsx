@@ -154,7 +154,10 @@ function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps
         >
           <option value="">Select…</option>
           {kinds
-            .toSorted((a, b) => kindName(a.name).localeCompare(kindName(b.name)))
+            .toSorted(
+              (a, b) =>
+                Number(b.isOn) - Number(a.isOn) || kindName(a.name).localeCompare(kindName(b.name)),
+            )
             .map(({ name, isOff }) => (
               <option key={name} value={name}>
                 {isOff ? `${kindName(name)} (disabled)` : kindName(name)}

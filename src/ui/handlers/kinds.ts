@@ -19,6 +19,8 @@ export const typeLabel = (takes: string): string => TYPE_LABELS[takes] ?? takes;
 export interface Kind extends HandlerKind {
   /** The service is disabled in the configuration, so notifications are queued. */
   readonly isOff: boolean;
+  /** The service has a configuration, and it is enabled. */
+  readonly isOn: boolean;
 }
 
 export async function loadKinds(): Promise<readonly Kind[]> {
@@ -31,7 +33,8 @@ export async function loadKinds(): Promise<readonly Kind[]> {
     const own = sections.filter(({ section }) => section === name);
     return own.length > 0 && !own.some(({ isOn }) => isOn);
   };
-  return kinds.map((kind) => ({ ...kind, isOff: isOff(kind.name) }));
+  const enabled = new Set(sections.flatMap(({ isOn, section }) => (isOn ? section : [])));
+  return kinds.map((kind) => ({ ...kind, isOff: isOff(kind.name), isOn: enabled.has(kind.name) }));
 }
 
 /** Parses the input for an option. Returns undefined if it is empty. Throws `SyntaxError`. */

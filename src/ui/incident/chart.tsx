@@ -2,7 +2,8 @@
 
 import { useState } from "preact/hooks";
 import { MINUTE_MS } from "#lib/time-units.ts";
-import type { ApiError } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
 import { Lanes } from "./lanes.tsx";
@@ -52,7 +53,11 @@ export function Chart({ subject, alert, task, now }: Props) {
       </Lanes>
       {values === undefined && alert && task !== "" && (
         <Permitted to="team">
-          <ShowChartButton ask={() => loadValues(task, alert, range)} onFound={setValues} />
+          <ShowChartButton
+            task={task}
+            ask={() => loadValues(task, alert, range)}
+            onFound={setValues}
+          />
         </Permitted>
       )}
     </div>
@@ -60,11 +65,17 @@ export function Chart({ subject, alert, task, now }: Props) {
 }
 
 interface ShowChartProps {
+  readonly task: string;
   readonly ask: () => Promise<Values | undefined>;
   readonly onFound: (values: Values) => void;
 }
 
-function ShowChartButton({ ask, onFound }: ShowChartProps) {
+function ShowChartButton({ task, ask, onFound }: ShowChartProps) {
+  const { data } = usePolled(
+    `past data ${task}`,
+    (signal) => call("GET /rule-conditions", { query: { task: [task] }, signal }),
+    MINUTE_MS,
+  );
   const [isLoading, setLoading] = useState(false);
   const [errorText, setErrorText] = useState("");
   const run = async (): Promise<void> => {
@@ -78,6 +89,8 @@ function ShowChartButton({ ask, onFound }: ShowChartProps) {
     }
     setLoading(false);
   };
+  const [rule] = data?.rules ?? [];
+  if (rule === undefined || rule["has-past-data"] === false) return null;
   return (
     <p class="load-values">
       {isLoading ? (

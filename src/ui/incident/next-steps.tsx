@@ -1,4 +1,4 @@
-/** Renders what the server says about notifications: who has got them, and what happens next. */
+/** Renders what the server says about notifications: which have failed, and what happens next. */
 
 import type { ComponentChildren } from "preact";
 import {
@@ -21,8 +21,9 @@ interface Props {
   readonly children?: ComponentChildren;
 }
 
-export function Notified({ answers }: Pick<Props, "answers">) {
-  const statements = pastStatements(answers);
+/** The timeline says who was notified, and the explanation why somebody was not. */
+export function Failures({ answers }: Pick<Props, "answers">) {
+  const statements = pastStatements(answers).filter(({ tone }) => tone === "failure");
   if (statements.length === 0) return null;
   return (
     <ul class="statements" aria-label="Notifications">

@@ -1,4 +1,4 @@
-/** Who has an incident and who was notified, with the buttons to respond to it. */
+/** Who has an incident and who could not be reached, with the buttons to respond to it. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { assigneeStatement, formatList } from "#api/notification-text.ts";
@@ -18,7 +18,7 @@ import { linkTo } from "../components/route.ts";
 import { AlertSilence } from "../silences/alert-silence.tsx";
 import { SilenceForm } from "../silences/silence-form.tsx";
 import { AskForHelp } from "./ask-for-help.tsx";
-import { Notified } from "./next-steps.tsx";
+import { Failures } from "./next-steps.tsx";
 import type { Subject } from "./subject.ts";
 import type { Group } from "./use-incident.ts";
 
@@ -50,7 +50,7 @@ export function Response(props: Props) {
         <strong>{escapeHidden(text)}</strong>
         {escapeHidden(detail)}
       </p>
-      <Notified answers={group.answers} />
+      <Failures answers={group.answers} />
       {stuck && <p>No rule will resolve this alert: {escapeHidden(stuck)}.</p>}
       {subject.level !== "OK" && (
         <Permitted to="respond">

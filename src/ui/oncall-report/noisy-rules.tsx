@@ -26,7 +26,7 @@ export function NoisyRules({
       <h2 class="part">Noisy rules</h2>
       <ErrorMessage text={errorText} />
       <ul class="lines cause">
-        {rules.map(({ task, rule = task, woke, incidents = woke, last, change, why }) => (
+        {rules.map(({ task, rule = task, woke, incidents = woke, last, host, change, why }) => (
           <li key={`${task} ${rule}`}>
             <span>
               {task === "" ? (
@@ -42,11 +42,19 @@ export function NoisyRules({
                 {formatTime(Date.parse(last))}
               </small>
             </span>
-            {change === null ? (
-              <span class="pale">{why !== "" && `No suggestion: ${escapeHidden(why)}`}</span>
-            ) : (
-              <Spared {...{ change, why }} />
-            )}
+            <div>
+              {host && (
+                <p>
+                  Check <b>{escapeHidden(host.name)}</b> first: it raised {host.alerts} of {woke}{" "}
+                  alerts.
+                </p>
+              )}
+              {change === null ? (
+                <span class="pale">{why !== "" && `No suggestion: ${escapeHidden(why)}`}</span>
+              ) : (
+                <Spared {...{ change, why }} />
+              )}
+            </div>
             {change?.edit == null ? (
               <span />
             ) : (

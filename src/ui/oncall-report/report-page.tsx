@@ -103,6 +103,7 @@ export function OnCallReportPage({ route }: { route: Route }) {
             {escapeHidden(gap)}
           </p>
         ))}
+        <NoisyRules rules={rules} refresh={reload} />
         <p class="faint">
           A page from <NightText /> in the person's time zone counts as waking them.
         </p>
@@ -122,7 +123,6 @@ export function OnCallReportPage({ route }: { route: Route }) {
         )}
         <ErrorMessage text={errorText} />
         <PagesByRule rules={data.pages ?? []} />
-        <NoisyRules rules={rules} refresh={reload} />
         {alerts.length > 0 && <NightAlertList alerts={alerts} />}
       </section>
     </>

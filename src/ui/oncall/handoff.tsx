@@ -1,21 +1,30 @@
-/** What comes with a shift: the rota's firing critical incidents, and the report of the last shift. */
+/** What comes with a shift: the firing critical incidents, and the report of the last shift. */
 
-import { Name } from "../components/name.tsx";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
 import { linkTo } from "../components/route.ts";
-import { IncidentList, useOpenIncidents } from "./open-incidents.tsx";
+import { IncidentList, OPEN_INCIDENTS_MS } from "./open-incidents.tsx";
 
-export function Handoff({ rota, zone }: { rota: string; zone: string }) {
-  const incidents = useOpenIncidents({ rota, zone, handoff: true }) ?? [];
-  if (incidents.length === 0) return null;
+/** Lists each incident once, although it may page several of the rotas. */
+export function Handoff({ rotas, zone }: { rotas: readonly string[]; zone: string }) {
+  const load = (signal: AbortSignal) =>
+    Promise.all(
+      rotas.map(async (rota) => {
+        const query = { rota, zone, handoff: true };
+        return { rota, ...(await call("GET /oncall/incidents", { query, signal })) };
+      }),
+    );
+  const { data = [] } = usePolled(`handoff ${zone} ${rotas}`, load, OPEN_INCIDENTS_MS);
+  const first = data.find(({ incidents }) => incidents.length > 0);
+  if (first === undefined) return null;
+  const all = data.flatMap(({ incidents }) => incidents);
+  const distinct = new Map(all.map((one) => [`${one.topic} ${one.id}`, one]));
   return (
     <section class="handoff open-incidents">
       <p>
-        <b>
-          Open critical incidents of <Name>{rota}</Name>
-        </b>{" "}
-        <LastShiftLink rota={rota} />
+        <b>Open critical incidents</b> <LastShiftLink rota={first.rota} />
       </p>
-      <IncidentList incidents={incidents} />
+      <IncidentList incidents={[...distinct.values()]} />
     </section>
   );
 }

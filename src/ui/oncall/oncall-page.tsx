@@ -123,7 +123,12 @@ function Rotas({ data, calendar, route, refresh }: Props) {
   const { rotas, people } = data;
   const [team, teamOfRota, teamOfPerson] = [teamIn(route), useTeamOf("rota"), useTeamOf("person")];
   const isListed = (rota: string): boolean => team === "" || teamOfRota(rota) === team;
-  const listed = rotas.filter(({ id }) => isListed(id));
+  const self = useSelf(people);
+  const own = self.person?.id ?? "";
+  // The rota for which the reader is on call leads, and then their other rotas.
+  const rankOf = (rota: Schedule): number =>
+    rota.now.who === own ? 0 : rota.people.includes(own) ? 1 : 2;
+  const listed = rotas.filter(({ id }) => isListed(id)).sort((a, b) => rankOf(a) - rankOf(b));
   const problems = data.problems.filter(({ rota }) => isListed(rota));
   const members =
     team === ""
@@ -131,7 +136,6 @@ function Rotas({ data, calendar, route, refresh }: Props) {
       : people.filter(
           ({ id }) => teamOfPerson(id) === team || listed.some((rota) => rota.people.includes(id)),
         );
-  const self = useSelf(people);
   const canEdit = useCanCreate();
   const canSwap = useCanRespond();
   const [isPaging, setPaging] = useState(false);
@@ -188,9 +192,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
         <Permitted to="respond">
           <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
         </Permitted>
-        {listed.map((rota) => (
-          <Handoff key={rota.id} rota={rota.id} zone={calendar.zone} />
-        ))}
+        <Handoff rotas={listed.map(({ id }) => id)} zone={calendar.zone} />
         <Problems
           {...{ problems, people }}
           zone={calendar.zone}

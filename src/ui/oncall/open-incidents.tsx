@@ -8,23 +8,13 @@ import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { browserZone } from "./zone.ts";
 
-const EVERY_MS = 10_000;
+export const OPEN_INCIDENTS_MS = 10_000;
 const SHOWN_MAX = 10;
 
-export function useOpenIncidents(query: {
-  readonly rota: string;
-  readonly zone: string;
-  readonly handoff?: true;
-}): readonly OpenIncident[] | undefined {
-  return usePolled(
-    `open ${JSON.stringify(query)}`,
-    (signal) => call("GET /oncall/incidents", { query, signal }),
-    EVERY_MS,
-  ).data?.incidents;
-}
-
 export function OpenIncidents({ rota }: { rota: string }) {
-  const incidents = useOpenIncidents({ rota, zone: browserZone() }) ?? [];
+  const query = { rota, zone: browserZone() };
+  const load = (signal: AbortSignal) => call("GET /oncall/incidents", { query, signal });
+  const { incidents = [] } = usePolled(`open ${rota}`, load, OPEN_INCIDENTS_MS).data ?? {};
   if (incidents.length === 0) return null;
   return (
     <span class="open-incidents">

@@ -1,10 +1,11 @@
 /** The findings of the Readiness page, each with what it affects and what to do. */
 
 import { useState } from "preact/hooks";
-import type { AlertOrigin, ReadinessFinding } from "#api/readiness.ts";
+import type { ReadinessFinding, ReadinessRule } from "#api/readiness.ts";
 import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
+import { RuleName } from "../tasks/rule-name.tsx";
 
 const ORIGINS_SHOWN = 5;
 
@@ -17,6 +18,8 @@ const PLACE_NAMES = {
   person: "Contact methods",
   cluster: "Cluster",
 } as const;
+
+type NamedOrigin = Pick<ReadinessRule, "kind" | "name" | "title">;
 
 interface Props {
   readonly items: readonly ReadinessFinding[];
@@ -49,7 +52,7 @@ export function Findings({ items, icon, hidesOrigins }: Props) {
   );
 }
 
-export function Origins({ origins }: { origins: readonly AlertOrigin[] }) {
+export function Origins({ origins }: { origins: readonly NamedOrigin[] }) {
   const [isOpen, setOpen] = useState(false);
   const shown = isOpen ? origins : origins.slice(0, ORIGINS_SHOWN);
   return (
@@ -66,17 +69,22 @@ export function Origins({ origins }: { origins: readonly AlertOrigin[] }) {
   );
 }
 
-function Origin({ origin: { kind, name } }: { origin: AlertOrigin }) {
-  const href = kind === "rule" ? linkTo("task", { id: name }) : "#check-ins";
+function Origin({ origin: { kind, name, title } }: { origin: NamedOrigin }) {
+  if (kind === "rule")
+    return (
+      <span>
+        <RuleName id={name} title={title} />
+      </span>
+    );
   return (
     <span>
-      {kind !== "rule" && <span class="pale">{kind} </span>}
+      <span class="pale">{kind} </span>
       {kind === "source" ? (
         <b>
           <Name>{name}</Name>
         </b>
       ) : (
-        <a class="plain" href={href}>
+        <a class="plain" href="#check-ins">
           <Name>{name}</Name>
         </a>
       )}

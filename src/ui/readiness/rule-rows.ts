@@ -45,10 +45,16 @@ export function ruleRows(report: Pick<Readiness, "findings" | "information" | "r
   }
   const rankOf = ({ information, status }: RuleRow): number =>
     STATUSES.indexOf(status === "muted" && information.length > 0 ? "waiting" : status);
+  // The rules have their titles.
+  const named = new Map(report.rules.map((rule) => [keyOf(rule), rule]));
+  const withTitles = (one: ReadinessFinding): ReadinessFinding => ({
+    ...one,
+    origins: (one.origins ?? []).map((origin) => named.get(keyOf(origin)) ?? origin),
+  });
   return {
     rows: [...rows.values()].sort((a, b) => rankOf(a) - rankOf(b)),
     findings: report.findings.filter((one) => !isOfRows(one)),
-    information: report.information.filter((one) => !isOfOneRow(one)),
+    information: report.information.filter((one) => !isOfOneRow(one)).map(withTitles),
   };
 }
 

@@ -1,8 +1,9 @@
 /** The form for a new receiver, or for one integration of a receiver. */
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { FileIntegration, IntegrationForm, RouteEdit } from "#api/route-editor.ts";
 import { useKept } from "../components/use-kept.ts";
+import { type Kind, loadKinds } from "../handlers/kinds.ts";
 import { ServiceNotice } from "../handlers/service-notice.tsx";
 import { changesOf, EditForm, type EditSession } from "./edit-form.tsx";
 import { FlagField, SelectField, TextField } from "./fields.tsx";
@@ -44,7 +45,17 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
   const addStep = (): void =>
     setTyped({ ...typed, rota: "", next: "", steps: stepsText([{ rota, next }, {}]) });
   const isFirst = routes.length === 0;
-  const types = forms.map((one) => [one.type, one.title] as const);
+  const [kinds, setKinds] = useState<readonly Kind[]>([]);
+  // Without the kinds, the menu only has another order.
+  useEffect(() => void loadKinds().then(setKinds, () => {}), []);
+  const configured = new Set([
+    "rota",
+    ...kinds.flatMap(({ isOn, name }) => (isOn ? `service:${name}` : [])),
+    ...session.file.receivers.flatMap(({ integrations }) => integrations.map((one) => one.type)),
+  ]);
+  const types = forms
+    .toSorted((a, b) => Number(configured.has(b.type)) - Number(configured.has(a.type)))
+    .map((one) => [one.type, one.title] as const);
   return (
     <EditForm
       edit={edit}

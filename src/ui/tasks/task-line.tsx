@@ -1,10 +1,11 @@
 /** A row of the task list, with the rule's condition and state. */
 
+import type { RuleTitle } from "#api/rule-files.ts";
 import type { RuleStatus } from "#api/rule-status.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
-import { linkTo } from "../components/route.ts";
+import { RuleName } from "./rule-name.tsx";
 import type { ClusterSummary } from "./runs.ts";
 import { RuleCost, RuleReason, SeriesCounts } from "./series-status.tsx";
 import { clusterStateOf, type Task } from "./task.ts";
@@ -14,9 +15,10 @@ interface TaskLineProps {
   readonly all: ClusterSummary;
   readonly rule: RuleStatus | undefined;
   readonly condition: string;
+  readonly title: RuleTitle | undefined;
 }
 
-export function TaskLine({ task, all, rule, condition }: TaskLineProps) {
+export function TaskLine({ task, all, rule, condition, title }: TaskLineProps) {
   const { icon, statusText } = clusterStateOf(task, all, rule);
   const errorText = task.error || all.failed[0]?.error || "";
   return (
@@ -26,9 +28,7 @@ export function TaskLine({ task, all, rule, condition }: TaskLineProps) {
         {statusText}
       </span>
       <div>
-        <a class="plain" href={linkTo("task", { id: task.id })}>
-          <Name>{task.id}</Name>
-        </a>
+        <RuleName id={task.id} title={title} />
         {task.team && <span class="pale"> team {task.team}</span>}
         <small class="condition">
           {condition === "" ? <Source task={task} /> : <Name>{condition}</Name>}
@@ -59,7 +59,7 @@ function Source({ task: { dbrps, type } }: { task: Pick<Task, "dbrps" | "type"> 
 }
 
 /** The input, counters, CPU usage and members of a task. */
-export function RunDetails({ task, all, rule }: Omit<TaskLineProps, "condition">) {
+export function RunDetails({ task, all, rule }: Omit<TaskLineProps, "condition" | "title">) {
   return (
     <>
       <small>

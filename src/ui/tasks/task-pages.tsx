@@ -95,7 +95,7 @@ function Rows({ query, page, isShown, nothing, onFull, onLoaded }: RowsProps) {
         : (await call("GET /rule-conditions", { query: { task: ids }, signal })).rules,
     CONDITIONS_EVERY_MS,
   );
-  const conditions = new Map(described.data?.map(({ task, condition }) => [task, condition]));
+  const conditions = new Map(described.data?.map((one) => [one.task, one]));
   const isFull = tasks?.length === PAGE_TASKS;
   useEffect(() => {
     if (isFull) onFull();
@@ -116,7 +116,8 @@ function Rows({ query, page, isShown, nothing, onFull, onLoaded }: RowsProps) {
             task={task}
             all={summarizeRuns(task.id, runs.data ?? [])}
             rule={rules.get(task.id)}
-            condition={conditions.get(task.id) ?? ""}
+            condition={conditions.get(task.id)?.condition ?? ""}
+            title={conditions.get(task.id)?.title}
           />
         ))}
       </ol>

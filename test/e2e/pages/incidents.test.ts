@@ -118,7 +118,7 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
     );
     await outage.getByLabel("every rule of this group").check();
     expect(await outage.locator("code").textContent()).toEndWith("topic=prometheus tag:dc=eu");
-    await page.getByLabel("Group by another label").selectOption("instance");
+    await page.getByLabel("Group alerts by").selectOption("instance");
     await page.getByRole("heading", { name: "sw1" }).waitFor();
 
     await page.goto(`${daemon.url}/#history`);

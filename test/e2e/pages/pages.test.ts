@@ -75,7 +75,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     const answer = await page.getByRole("list", { name: "Notifications" }).textContent();
     expect(answer).toContain("oncall-phone could not be reached");
     expect(answer).toContain("status 400");
-    expect(answer).toContain("ops-channel was notified");
+    await page.locator(".route-notice").getByText("ops-channel was notified").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
 
     await page.getByRole("button", { name: "Silence" }).click();

@@ -71,6 +71,18 @@ export function FilterBar({ filter, by, firing, all, found, hasCounts, field, ch
           ))}
         </select>
       </fieldset>
+      <select
+        class="field group-by"
+        aria-label="Group alerts by"
+        value={by}
+        onChange={({ currentTarget }) => change({ by: currentTarget.value })}
+      >
+        {[...new Set([...names, by, ...labels.toSorted()])].map((name) => (
+          <option key={name} value={name}>
+            {name === NO_GROUPING ? "No grouping" : `By ${LABELS.get(name) ?? name}`}
+          </option>
+        ))}
+      </select>
       <FilterHint filter={filter} />
     </search>
   );
