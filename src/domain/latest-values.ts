@@ -34,7 +34,7 @@ export interface LatestPoint {
   readonly numbers: readonly {
     readonly name: string;
     readonly value: number;
-    /** The value at the alert's last event. It is unknown after a restart. */
+    /** The value at the alert's last event. It is unknown after a restart, or if a peer raised that event. */
     readonly atEvent: number | undefined;
   }[];
 }

@@ -190,3 +190,23 @@ test("a firing alert shows the numbers that have changed, or the time of its las
     undefined,
   ]);
 });
+
+test.each([
+  [96.2, undefined],
+  [100, { values: "used 100" }],
+  [1, { values: "used 1" }],
+])(
+  "a member that has not raised the event compares the value %d with the text",
+  (value, expected) => {
+    const clock = { now: () => ({ ms: 2_000, ns: 0 }) };
+    const latestPoint = () => ({ ms: 2_000, numbers: [{ name: "used", value }] });
+    const state = {
+      id: "a",
+      task: "t",
+      level: 3,
+      message: "db1 is 96% full",
+      time: { ms: 0, ns: 0 },
+    };
+    expect(latestValuesOf({ clock, latestPoint }, "x", state)).toEqual(expected);
+  },
+);

@@ -232,7 +232,10 @@ export interface MessageFacts {
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
 }
 
-export type ShownAlert = Pick<EventState, "dataTime" | "id" | "level" | "tags" | "task" | "time">;
+export type ShownAlert = Pick<
+  EventState,
+  "dataTime" | "id" | "level" | "message" | "tags" | "task" | "time"
+>;
 
 export interface PassedPerson {
   readonly person: string;

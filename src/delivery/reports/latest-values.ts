@@ -14,19 +14,28 @@ const CURRENT_MS = 10 * MINUTE_MS;
 
 const shown = (value: number): string => formatRounded(value, 3);
 
+/** True if the text has the number, rounded to any precision. */
+function states(text: string, value: number): boolean {
+  return text
+    .matchAll(/(?<![\w.])-?\d+(?:\.(\d{1,20}))?/g)
+    .some(([number, decimals = ""]) => value.toFixed(decimals.length) === number);
+}
+
 /** Returns `undefined` if the alert's text is current, or does not come from a script. */
 export function latestValuesOf(
   { clock, latestPoint }: Pick<DeliveryContext, "clock" | "latestPoint">,
   topic: string,
   state: ShownAlert,
 ): LatestValues | undefined {
-  const { id, level, task } = state;
+  const { id, level, message, task } = state;
   if (level === OK || !task || isFromPrometheus(topic, state)) return undefined;
   const textMs = dataTimeOf(state).ms;
   const point = latestPoint?.(task, topic, id);
   const { ms = textMs, numbers = [] } = point && point.ms > textMs ? point : {};
   const values = numbers
-    .filter(({ atEvent, value }) => atEvent === undefined || shown(value) !== shown(atEvent))
+    .filter(({ atEvent, value }) =>
+      atEvent === undefined ? !states(message, value) : shown(value) !== shown(atEvent),
+    )
     .map(({ name, value }) => `${name} ${shown(value)}`)
     .join(", ");
   if (clock.now().ms - ms > CURRENT_MS) return { values, asOfMs: ms };

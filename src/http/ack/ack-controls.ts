@@ -293,8 +293,9 @@ function silenceControl(
 ): Control {
   const options = all.map(silenceOf);
   const [first] = options.flatMap(({ possible }) => possible ?? []).sort((a, b) => a.ms - b.ms);
-  const made = options.find((one) => one.own)?.own;
-  const undo = made && button("undo", `Silenced until ${at(made.ends)}. Undo`);
+  const { endsWithAlerts, own: made } = options.find((one) => one.own) ?? {};
+  const end = endsWithAlerts ? "until resolved, at most until" : "until";
+  const undo = made && button("undo", `Silenced ${end} ${at(made.ends)}. Undo`);
   if (first === undefined) {
     const [until] = options.flatMap((one) => one.until ?? []).sort((a, b) => a.ms - b.ms);
     return [undo ?? (until ? `<p class="foot">Silenced until ${at(until)}.</p>` : "")];

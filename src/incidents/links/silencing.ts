@@ -30,13 +30,15 @@ export interface SilenceOptions {
   readonly until?: Time;
   /** An active silence that was created by a link, and can be undone by one. */
   readonly own?: Silence;
+  /** True if `own` also ends with its alerts. */
+  readonly endsWithAlerts?: boolean;
   /** The end time of a silence created now. Absent if a link cannot create one. */
   readonly possible?: Time;
 }
 
 /** Returns a function that is valid until the silences change. */
 export function silenceOptions(
-  { clock, silences }: Runtime & SilenceFeature,
+  { clock, selfEnding, silences }: Runtime & SilenceFeature,
   now: Time = clock.now(),
 ): (alert: Located) => SilenceOptions {
   const all = silences.list().map((silence) => ({ silence, covers: coverageOf(silence) }));
@@ -54,6 +56,7 @@ export function silenceOptions(
     return {
       ...(until && { until }),
       ...(own && { own }),
+      ...(own && selfEnding.get(own.id) && { endsWithAlerts: true }),
       ...(until === undefined && limit > now.ms && { possible: { ms: limit, ns: 0 } }),
     };
   };

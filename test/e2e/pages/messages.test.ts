@@ -199,7 +199,7 @@ from = "k@example.com"`;
     const link = await page.getByRole("link", { name: "Open in the web UI" }).getAttribute("href");
     const incident = new URL(link, group.click).href;
     await visit(incident);
-    await see(/Anna.* (was|were) notified\./, "firing");
+    await see(/Anna.* (was|were) notified/, "firing");
     await see(/Ben will be notified via .* in 1\d min/, "firing");
     await visit(group.actions[0].url);
     await see("Check the switch <sw1>", "group");

@@ -252,8 +252,9 @@ test("the first silence button ends with the alerts, and the second has a fixed 
     "Silence until resolved, at most 2 h",
     "Silence for 2 h",
   ]);
-  for (const [, action] of buttons) {
-    await visit(url, { do: action });
+  for (const [i, [, action]] of buttons.entries()) {
+    const response = await textOf(await visit(url, { do: action }));
+    expect(response.includes("Silenced until resolved, at most until")).toBe(i === 0);
     await visit(url, { do: "undo" });
   }
   const options = silences.list().map(({ id }) => services.selfEnding.get(id) !== undefined);

@@ -32,6 +32,7 @@ function servicesOf(existing, route = {}, edit = { kind: "done" }) {
       config: routingTree([{ file: "f", text, templates: [] }]),
       routedLabels: (_, { tags }) => (tags.isUnrouted ? undefined : tags),
     },
+    selfEnding: { get() {} },
     silences: {
       list: () => existing,
       async create(draft) {
