@@ -41,16 +41,19 @@ async function request(path, body, files = FILES) {
 
 test("each task has its condition, and only a Prometheus rule has YAML", async () => {
   const tasks = ["r.Load", "cpu", "gone", "out", "missing"].map((id) => `task=${id}`).join("&");
-  expect((await request(`/rule-conditions?yaml=true&${tasks}`)).rules).toEqual([
-    {
-      task: "r.Load",
-      condition: "load > 5 for 10m",
-      yaml: expect.stringContaining("- alert: Load"),
-    },
-    { task: "cpu", condition: 'cpu: critical if "v" > 2, warning if "v" > 1' },
-    { task: "gone", condition: "cpu: too few points" },
-    { task: "out", condition: "" },
-  ]);
+  expect((await request(`/rule-conditions?yaml=true&${tasks}`)).rules).toEqual(
+    [
+      {
+        task: "r.Load",
+        condition: "load > 5 for 10m",
+        title: { name: "Load", file: "r", severity: "critical" },
+        yaml: expect.stringContaining("- alert: Load"),
+      },
+      { task: "cpu", condition: 'cpu: critical if "v" > 2, warning if "v" > 1' },
+      { task: "gone", condition: "cpu: too few points" },
+      { task: "out", condition: "" },
+    ].map((rule) => ({ ...rule, "has-past-data": true })),
+  );
 });
 
 test.each([
@@ -95,7 +98,9 @@ test("the condition of a rule with a templated severity is its query", async () 
     undefined,
     UNKNOWN_SEVERITIES,
   );
-  expect(rules).toEqual([{ task: "r.Template", condition: "load > 5" }]);
+  expect(rules).toMatchObject([
+    { task: "r.Template", condition: "load > 5", title: { severity: "" } },
+  ]);
 });
 
 test.each([

@@ -156,6 +156,7 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     await fill("Matchers", 'severity = "warning" service=shop');
     await check("disk_used (1): pager → chat", "preview");
     await press("Save");
+    await page.getByText("1 firing alert would move").waitFor({ state: "detached" });
     await got(`chat/${PLANTED_SECRET}`, "#shop");
     await check("chat (slack)", "routes");
 
