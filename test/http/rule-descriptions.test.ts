@@ -98,8 +98,13 @@ test("the condition of a rule with a templated severity is its query", async () 
     undefined,
     UNKNOWN_SEVERITIES,
   );
-  expect(rules).toMatchObject([
-    { task: "r.Template", condition: "load > 5", title: { severity: "" } },
+  expect(rules).toEqual([
+    {
+      task: "r.Template",
+      condition: "load > 5",
+      title: { name: "Template", file: "r", severity: "" },
+      "has-past-data": true,
+    },
   ]);
 });
 

@@ -351,7 +351,6 @@ export class RecordUpdater {
     if (before?.level !== event.level) this.#context.records.save(record, "soon");
   }
 
-  /** Applies an event of the current level without moving `decided` back in time. */
   /**
    * An event that is built from a state has no fields. A person who joins a rota copies them from
    * another person's record, because `match` still needs them after that person is deleted.
@@ -365,6 +364,7 @@ export class RecordUpdater {
     return event;
   }
 
+  /** Applies an event of the current level without moving `decided` back in time. */
   #take(record: LogRecord, handler: ActiveHandler, event: OriginalEvent, isWanted: boolean): void {
     const { decided } = record;
     this.observe(record, handler, event, isWanted);

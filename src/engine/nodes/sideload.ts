@@ -232,13 +232,13 @@ class Sideload extends ForwardingNode {
     return { to: internShape(names, types), slots };
   }
 
-  /**
-   * Returns the output group, which differs from the input group if a `groupBy` tag has changed.
-   */
   #changesGroup({ dimensions }: Group): boolean {
     return dimensions.tagNames.some((name) => this.#options.tags.has(name));
   }
 
+  /**
+   * Returns the output group, which differs from the input group if a `groupBy` tag has changed.
+   */
   #groupOf(group: Group, { series }: Point): Group {
     if (!this.#changesGroup(group)) return group;
     const known = this.#regrouped.get(series);

@@ -7,6 +7,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { invalid } from "#lib/request-error.ts";
 import { DAY_MS } from "#lib/time-units.ts";
+import { yieldToEventLoop } from "#lib/yield.ts";
 import { groupIdOfTags } from "#model/group.ts";
 import { JSON_COMPARISONS } from "#template/functions.ts";
 import type { StepBudget } from "#template/run.ts";
@@ -105,7 +106,7 @@ export class Mapping {
         break;
       }
       if (steps > SOURCE_STEPS_AT_ONCE) {
-        await nextTurn(this.#clock);
+        await yieldToEventLoop(this.#clock);
         steps = 0;
       }
       const budget = { spent: 0 };
@@ -199,16 +200,6 @@ export class Mapping {
       },
     ];
   }
-}
-
-const lastTurns = new WeakMap<Clock, Promise<void>>();
-
-/** Long bodies take turns with each other too, so that many of them stall the server no more than one. */
-function nextTurn(clock: Clock): Promise<void> {
-  const previous = lastTurns.get(clock) ?? Promise.resolve();
-  const turn = previous.then(() => new Promise<void>((resolve) => void clock.after(0, resolve)));
-  lastTurns.set(clock, turn);
-  return turn;
 }
 
 function keysLengthOf({ key, labels, messageId = "", url = "" }: Report): number {
