@@ -10,6 +10,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { basename, dirname, join } from "node:path";
 import { scriptArguments } from "./arguments.ts";
 import { layerErrors } from "./lib/delivery-layers.ts";
+import { generateOpenApi } from "./lib/manual/api.ts";
 import { manualErrors } from "./lib/manual/checks.ts";
 import { generateManual } from "./lib/manual/generate.ts";
 import { generatePageList } from "./lib/manual/page-list.ts";
@@ -511,6 +512,7 @@ export function checkStructure(write: boolean): {
   checkCitedPaths();
   checkCommentPaths();
   updateImportTable(dependencies, write);
+  findings.push(...generateOpenApi(write));
   findings.push(...generateManual(write), ...generatePageList(write), ...manualErrors());
   const lock = readFileSync("package-lock.json", "utf8");
   if (/"resolved": *"https?:/.test(lock)) findings.push("package-lock.json: names a registry host");

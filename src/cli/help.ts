@@ -24,7 +24,7 @@ export function helpOf(command: CommandInfo): string {
   ]);
 }
 
-/** The help without the global flags, which the manual describes only once. */
+/** The help without the paragraphs about `-dry-run` and `-output json`. */
 export function referenceOf(command: CommandInfo): string {
   const { description = command.summary, examples = [], args = {}, verbs = {} } = command;
   const all = [args, ...Object.values(verbs).map((one) => one.args)];

@@ -2,7 +2,7 @@
 
 import { MOVED_PAGES, MOVED_SECTIONS } from "./moved.ts";
 import { PAGES } from "./pages.ts";
-import { anchorOf, headingsOf, readable } from "./parts.ts";
+import { anchorOf, entryAnchorOf, headingsOf, isForContributors, readable } from "./parts.ts";
 import { SYNONYMS } from "./synonyms.ts";
 
 /** A page, or one section of a page. */
@@ -27,7 +27,10 @@ const ALIASES: ReadonlyMap<string, string> = new Map(
   ].map(([name, place]) => [nameOf(name), place]),
 );
 
-/** Tries synonyms and former names, then page names (`window`, `nodes/window`), then headings. */
+/**
+ * Tries synonyms and former names, then page names (`window`, `nodes/window`), then headings, and
+ * then the entries of indexes.
+ */
 export function findTopics(word: string): readonly Topic[] {
   const wanted = nameOf(word);
   // A file name always means that page, even if an alias has the same name.
@@ -36,7 +39,10 @@ export function findTopics(word: string): readonly Topic[] {
   const paths = [...PAGES.keys()];
   const pages = paths.filter((path) => `/${nameOf(path)}`.endsWith(`/${wanted}`));
   if (pages.length > 0) return pages.flatMap(topicsAt);
-  const sections = paths.flatMap((path) => sectionsOf(path, (title) => nameOf(title) === wanted));
+  const all = paths.flatMap((path) => sectionsOf(path, (title) => nameOf(title) === wanted));
+  if (all.length === 0) return paths.flatMap((path) => sectionWithEntry(path, entryAnchorOf(word)));
+  const forUsers = all.filter(({ place }) => !isForContributors(place));
+  const sections = forUsers.length > 0 ? forUsers : all;
   // Someone who asks about Slack usually wants the handler before its configuration keys.
   const isSetting = ({ place }: Topic): number => Number(place.startsWith("configuration"));
   return sections.toSorted((a, b) => isSetting(a) - isSetting(b));
@@ -48,6 +54,14 @@ export function topicsAt(place: string): readonly Topic[] {
   if (anchor !== undefined) return sectionsOf(path, (title) => anchorOf(title) === anchor);
   const text = PAGES.get(path);
   return text === undefined ? [] : [{ place, text: readable(text) }];
+}
+
+function sectionWithEntry(path: string, anchor: string): Topic[] {
+  const text = PAGES.get(path) ?? "";
+  const position = text.indexOf(`<a id="${anchor}">`);
+  if (position < 0) return [];
+  const heading = headingsOf(text.slice(0, position).split("\n")).at(-1);
+  return sectionsOf(path, (title) => title === heading?.title);
 }
 
 function sectionsOf(path: string, isWanted: (title: string) => boolean): Topic[] {

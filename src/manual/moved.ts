@@ -65,7 +65,7 @@ export const MOVED_SECTIONS: ReadonlyMap<string, string> = new Map([
   ["Add rules and handlers", "production.md#add-rules-and-routes"],
   ["Questions", "README.md#common-questions"],
   ["Pages", "README.md"],
-  ["For people who change the code", "README.md#for-contributors"],
+  ["For people who change the code", "contributing/index.md"],
   ["Disable and enable a task", "api-reference.md"],
   ["Read the output of a task", "nodes/http-out.md"],
   ["Add a mark", "api-reference.md"],
@@ -178,6 +178,7 @@ export const MOVED_SECTIONS: ReadonlyMap<string, string> = new Map([
   ["An alert that nothing ends", "troubleshooting.md#orphaned-alerts"],
   ["Messages and what to do", "troubleshooting.md#error-messages"],
   ["From a message to the alert", "web-ui.md#link-notifications-to-the-web-ui"],
+  ["For contributors", "contributing/index.md"],
 ]);
 
 /** Former link → current place, for sections that left a page which still exists. */
@@ -245,4 +246,5 @@ export const MOVED_ANCHORS: ReadonlyMap<string, string> = new Map([
   ["on-call.md#push-messages", "paging.md#push-messages"],
   ["late-data.md#allowed-differences", "contributing/late-data-details.md#allowed-differences"],
   ["known-limits.md#paging", "known-limits.md#known-faults"],
+  ["README.md#for-contributors", "contributing/index.md"],
 ]);

@@ -15,6 +15,7 @@ import configurationPage from "../../docs/configuration.md" with { type: "text" 
 import decisionsPage from "../../docs/contributing/decisions.md" with { type: "text" };
 import deliveryPage from "../../docs/contributing/delivery.md" with { type: "text" };
 import heldEventsPage from "../../docs/contributing/held-events.md" with { type: "text" };
+import indexPage from "../../docs/contributing/index.md" with { type: "text" };
 import knownFaultsPage from "../../docs/contributing/known-faults.md" with { type: "text" };
 import lateDataDetailsPage from "../../docs/contributing/late-data-details.md" with {
   type: "text",
@@ -110,6 +111,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["contributing/decisions.md", decisionsPage],
   ["contributing/delivery.md", deliveryPage],
   ["contributing/held-events.md", heldEventsPage],
+  ["contributing/index.md", indexPage],
   ["contributing/known-faults.md", knownFaultsPage],
   ["contributing/late-data-details.md", lateDataDetailsPage],
   ["contributing/protocol.md", protocolPage],

@@ -1,4 +1,4 @@
-/** Parses the headings of manual pages. */
+/** Parses the headings of manual pages, and tells them from the pages for contributors. */
 
 export interface Heading {
   readonly level: number;
@@ -7,9 +7,17 @@ export interface Heading {
   readonly line: number;
 }
 
-/** Removes images, and the HTML comments that scripts and tests read. */
+/** The binary serves these pages, but they are not in the manual's contents or search. */
+export function isForContributors(place: string): boolean {
+  return /^(contributing\/|storage\.md)/.test(place);
+}
+
+/** Removes images, the anchors of index entries, and the HTML comments that scripts and tests read. */
 export function readable(text: string): string {
-  return text.replace(/^(<!-- .* -->|!\[.*\]\(.*\)\n)\n| <!-- [A-Z_ ]+ -->/gm, "");
+  return text.replace(
+    /^(<!-- .* -->|!\[.*\]\(.*\)\n)\n| <!-- [A-Z_ ]+ -->|<a id=".*?"><\/a>/gm,
+    "",
+  );
 }
 
 /** Finds the headings, ignoring code blocks. */
@@ -30,4 +38,9 @@ export function anchorOf(title: string): string {
     .toLowerCase()
     .replace(/[^\p{L}\p{N}\s-]/gu, "")
     .replace(/\s/g, "-");
+}
+
+/** The URL fragment of an index entry. As in rendered headings, consecutive hyphens become one. */
+export function entryAnchorOf(title: string): string {
+  return anchorOf(title).replace(/-+/g, "-");
 }

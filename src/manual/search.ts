@@ -2,7 +2,7 @@
 
 import { findTopics } from "./find-topic.ts";
 import { PAGES } from "./pages.ts";
-import { anchorOf, headingsOf, readable } from "./parts.ts";
+import { anchorOf, headingsOf, isForContributors, readable } from "./parts.ts";
 import { SYNONYMS } from "./synonyms.ts";
 
 export interface SearchResult {
@@ -31,9 +31,6 @@ const REFERENCE =
  */
 const NODE = /^nodes\//;
 
-/** Contributor pages rank last. */
-const CONTRIBUTOR_PAGE = /^(contributing\/|storage\.md)/;
-
 /** `migrate` finds `migration`, `ports` finds `port`. */
 const SUFFIX = /(?<=\p{L}{3})(ing|ion|es|ed|e|s)$/u;
 
@@ -43,7 +40,8 @@ const STOP_WORD =
 
 /** The sections that `kapacitor help` would show come first, followed by full-text matches. */
 export function searchManual(query: string, limit = 12): readonly SearchResult[] {
-  const named = findTopics(query).flatMap(({ place }) => {
+  const topics = findTopics(query).filter(({ place }) => !isForContributors(place));
+  const named = topics.flatMap(({ place }) => {
     const [path = ""] = place.split("#");
     return partsOf(path, readable(PAGES.get(path) ?? ""))
       .filter((part) => part.place === place)
@@ -86,7 +84,7 @@ function partsWith(
   if (query.length === 0) return [];
   const words = query.map((word) => new RegExp(`(?<![\\p{L}\\p{N}])${word}`, "giu"));
   return [...PAGES]
-    .filter(([path]) => path !== "README.md")
+    .filter(([path]) => path !== "README.md" && !isForContributors(path))
     .flatMap(([path, text]) => partsOf(path, readable(text)))
     .map((part) => ({ part, ...weightOf(part, words, how) }))
     .filter(({ found }) => found >= minMatches)
@@ -141,10 +139,7 @@ function weightOf(
   const matchesSynonym = words.some((word) => also.match(word) !== null);
   const isDemoted = (REFERENCE.test(place) || (isQuestion && NODE.test(place))) && !matchesSynonym;
   const found = weights.filter((weight) => weight > 0).length;
-  return {
-    found,
-    weight: CONTRIBUTOR_PAGE.test(place) ? sum / 100 : isDemoted ? sum / TITLE_WEIGHT : sum,
-  };
+  return { found, weight: isDemoted ? sum / TITLE_WEIGHT : sum };
 }
 
 function lineFor(lines: readonly string[], words: readonly RegExp[]): string {

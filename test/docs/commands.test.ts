@@ -7,6 +7,8 @@
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { COMMANDS } from "#cli/commands/registry.ts";
+import { synopsisOf } from "#cli/help.ts";
 import { manualPages } from "../../scripts/lib/manual/generate.ts";
 import { NOT_HERE, ON_HOSTS } from "./installs.ts";
 import { runs } from "./surroundings.ts";
@@ -80,9 +82,7 @@ function isNameOnly(command: string): boolean {
   );
 }
 
-const USAGES = [
-  ...readFileSync("docs/commands.md", "utf8").matchAll(/^(?:Usage: | {7})(kapacitor.*)$/gm),
-].map(([, usage = ""]) => usage);
+const USAGES = COMMANDS.flatMap((command) => synopsisOf(command).match(/kapacitor .*/g));
 
 /** The files that the commands read. */
 const FILES = `

@@ -26,6 +26,9 @@ describe("kapacitor help", () => {
     ["business hours", "## Business hours\n"],
     ["rate limit", "## Rate limits\n"],
     ["pagerduty", "## PagerDuty\n"],
+    // Entries of indexes, and pages for contributors.
+    ["GET /tasks", "## Tasks and templates API\n"],
+    ["storage.md", "# Storage\n"],
     // Names from earlier releases.
     ["coming-from-prometheus", "# Migrate from Prometheus\n"],
     ["alertmanager-receivers", "## Receivers\n"],
@@ -112,6 +115,15 @@ describe("/docs", () => {
     const html = await textOf("/docs/search", `q=${encodeURIComponent(asked)}`);
     expect(html.slice(html.indexOf("<ol")).match(/<a href="([^"]*)"/)?.[1]).toBe(place);
   });
+
+  test.each(["storage", "held events", "RPC calls", "snapshot"])(
+    "the search for %s lists no page for contributors",
+    async (asked) => {
+      const html = await textOf("/docs/search", `q=${encodeURIComponent(asked)}`);
+      expect(html).toContain("<li>");
+      expect(html).not.toMatch(/href="(contributing\/|storage\.md)/);
+    },
+  );
 
   test("synonyms and former names lead to sections that exist", () => {
     const places = [

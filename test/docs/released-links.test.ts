@@ -1,6 +1,10 @@
-/** Checks the pages and headings of each release's manual, which it reads from Git's history. */
+/**
+ * Checks the pages and headings of each release's manual, which it reads from Git's history, and
+ * the links to the manual that the product shows.
+ */
 
 import { expect, test } from "bun:test";
+import { COMMANDS } from "#cli/commands/registry.ts";
 import { manualResponse } from "#http/static/manual.ts";
 import { findTopics } from "#manual/find-topic.ts";
 import { headingsOf } from "#manual/parts.ts";
@@ -54,6 +58,36 @@ test.each(RELEASED.slice(3))("every section of %s is a link and a help topic", a
       if (findTopics(title).length === 0) broken.push(`help ${title}`);
       if (level > 1 && !(await opens(path, anchor))) broken.push(`${path}#${anchor}`);
     }
+  }
+  expect(broken).toEqual([]);
+});
+
+/** Distinct matches in the source of a release, or of the work tree. */
+async function matchesInSource(pattern: string, release?: string): Promise<string[]> {
+  const commit = release === undefined ? [] : [commitOf(release)];
+  const paths = ["src", ":!src/manual"];
+  const text = await Bun.$`git grep -ohP ${pattern} ${commit} -- ${paths}`.nothrow().text();
+  return [...new Set(text.match(/.+/g))];
+}
+
+/** A page in a URL, at the start of a string as in the web UI's table, or in a Markdown link. */
+const PAGE_LINK = String.raw`(?<=docs/|\["|\]\()[a-z][a-z/-]*\.md(#[a-z0-9-]+)?`;
+const HELP_TOPIC = "(?<=kapacitor help )[a-z][a-z-]+";
+
+test.each([
+  ["the work tree", undefined],
+  ...RELEASED.slice(3).map((release) => [release, release]),
+])("the messages, health alerts and web UI of %s link to what exists", async (_, release) => {
+  const links = await matchesInSource(PAGE_LINK, release);
+  expect(links.length).toBeGreaterThan(10);
+  const broken = [];
+  for (const link of links) {
+    const [path, anchor] = link.split("#");
+    if (!(await opens(path, anchor).catch(() => false))) broken.push(link);
+  }
+  for (const topic of await matchesInSource(HELP_TOPIC, release)) {
+    const isCommand = COMMANDS.some(({ name }) => name === topic);
+    if (!isCommand && findTopics(topic).length === 0) broken.push(`help ${topic}`);
   }
   expect(broken).toEqual([]);
 });

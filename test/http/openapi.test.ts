@@ -1,10 +1,9 @@
-/** The OpenAPI document that the server provides, and the manual's reference that is made from it. */
+/** The OpenAPI document that the server provides, its committed copy, and the page that shows it. */
 
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { Validator } from "@seriousme/openapi-schema-validator";
 import { Value } from "@sinclair/typebox/value";
-import { apiReference } from "../../scripts/lib/manual/api.ts";
 import { createApp } from "./support/checked-app.ts";
 import { fakeServices } from "./support/fake-services.ts";
 import { operations } from "./support/operations.ts";
@@ -50,8 +49,23 @@ test("every example matches its schema", () => {
   ).toEqual([]);
 });
 
-test("the manual's reference is up to date and covers every operation", async () => {
-  const page = await Bun.file(join(import.meta.dir, "../../docs/api-reference.md")).text();
-  expect(page.includes(apiReference()), "run ./scripts/tidy").toBe(true);
-  expect(operations.filter(({ id }) => !page.includes(`Operation ID: \`${id}\``))).toEqual([]);
+test("the committed document describes what the server does", async () => {
+  const committed = await Bun.file(join(import.meta.dir, "../../docs/openapi.json")).json();
+  expect({ ...committed, info: document.info }, "run ./scripts/tidy").toEqual(document);
+});
+
+test("the server's page shows every operation with its access, and every description", async () => {
+  const response = await createApp(fakeServices()).handle(
+    new Request("http://localhost/kapacitor/v1/docs"),
+  );
+  const page = (await response.text()).replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code));
+  const wanted = described.map(
+    (one) => `<code>${one.operationId}</code>. Access: <code>${one["x-access"]}</code>`,
+  );
+  JSON.stringify([document.paths, document.components.schemas], (key, value) => {
+    if (/^(summary|description)$/.test(key) && typeof value === "string") wanted.push(value);
+    return value;
+  });
+  const isShown = (text: string) => page.includes(text) || page.includes(JSON.stringify(text));
+  expect([...new Set(wanted)].filter((text) => !isShown(text))).toEqual([]);
 });

@@ -1,8 +1,9 @@
 /** Finds errors in the manual: broken links and undocumented features. */
 
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, join, normalize } from "node:path";
+import { dirname, join, normalize, relative } from "node:path";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { isForContributors } from "#manual/parts.ts";
 import { keysWithoutDoc } from "./configuration.ts";
 import { functionsWithoutFamily } from "./functions.ts";
 import { manualPages } from "./generate.ts";
@@ -18,6 +19,7 @@ const OTHER_PAGES = [
   "test/README.md",
 ];
 const INDEX = "docs/README.md";
+const CONTRIBUTOR_INDEX = "docs/contributing/index.md";
 const NODE_INDEX = "docs/tickscript.md";
 const EMPTY_TABLE_HEADING = /^(.*[^\\])?\| *\|.*\n *\| ?---/m;
 const STORAGE = "docs/storage.md";
@@ -30,7 +32,7 @@ export function manualErrors(): readonly string[] {
   return [
     ...[...texts].flatMap(([path, text]) => deadLinks(path, text, anchors)),
     ...withoutPage([...texts.values()].join("\n")),
-    ...unlisted(`${texts.get(INDEX)}${texts.get(NODE_INDEX)}`),
+    ...unlisted(texts),
     ...[...texts]
       .filter(([path, text]) => path.startsWith("docs/") && EMPTY_TABLE_HEADING.test(text))
       .map(([path]) => `${path}: a table has an empty heading`),
@@ -60,17 +62,17 @@ function deadLinks(
 
 const withoutCode = (text: string): string => text.replace(/^ *```[\s\S]*?^ *```/gm, "");
 
-/** Heading anchors, as GitHub and the built-in manual generate them. */
+/** The anchors of index entries, and those that GitHub and the built-in manual give to headings. */
 function anchorsOf(text: string): ReadonlySet<string> {
   const titles = [...withoutCode(text).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) => title);
-  return new Set(
-    titles.map((title) =>
-      title
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N}_\s-]/gu, "")
-        .replace(/\s/g, "-"),
-    ),
+  const entries = [...text.matchAll(/<a id="(.*?)">/g)].map(([, id = ""]) => id);
+  const headings = titles.map((title) =>
+    title
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}_\s-]/gu, "")
+      .replace(/\s/g, "-"),
   );
+  return new Set([...headings, ...entries]);
 }
 
 function withoutPage(manual: string): readonly string[] {
@@ -90,8 +92,13 @@ function withoutPage(manual: string): readonly string[] {
   ];
 }
 
-function unlisted(index: string): readonly string[] {
-  return manualPages()
-    .filter((path) => path !== INDEX && !index.includes(`](${path.replace("docs/", "")})`))
-    .map((path) => `${INDEX}: does not list ${path}`);
+/** The manual and the pages for contributors each have their own list of contents. */
+function unlisted(texts: ReadonlyMap<string, string>): readonly string[] {
+  return manualPages().flatMap((path) => {
+    const page = path.replace("docs/", "");
+    const userIndex = page.startsWith("nodes/") ? NODE_INDEX : INDEX;
+    const index = isForContributors(page) ? CONTRIBUTOR_INDEX : userIndex;
+    const isListed = texts.get(index)?.includes(`](${relative(dirname(index), path)})`);
+    return path === index || isListed ? [] : [`${index}: does not list ${path}`];
+  });
 }

@@ -1,24 +1,35 @@
-/**
- * Generates the CLI reference from each command's help. `-dry-run` and `-output json` are described
- * only once.
- */
+/** Generates the index of commands. Each command's help has its arguments and options. */
 
+import type { CommandInfo } from "#cli/command.ts";
 import { COMMANDS } from "#cli/commands/registry.ts";
-import { referenceOf } from "#cli/help.ts";
-import { kapacitorctlUsage } from "#cli/kapacitorctl.ts";
-import { kapacitordUsage } from "#cli/kapacitord.ts";
+import { CTL_COMMANDS } from "#cli/kapacitorctl.ts";
 import { DAEMON_COMMANDS } from "#cli/kapacitord-commands.ts";
+import { anchored, code, prose, table } from "./markdown.ts";
 
-export function commandPages(): string {
-  const commands = COMMANDS.filter(({ hidden }) => hidden !== true)
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map((command) => `## ${command.name}\n\n${block(referenceOf(command))}`);
-  const daemon = DAEMON_COMMANDS.filter(({ args }) => args !== undefined).map(referenceOf);
+export function commandIndex(): string {
   return [
-    ...commands,
-    `## kapacitorctl\n\n${block(kapacitorctlUsage())}`,
-    `## kapacitord\n\n${[kapacitordUsage(), ...daemon].map(block).join("\n\n")}`,
+    "## kapacitor",
+    commandTable(COMMANDS, (name) => anchored(name, code(name))),
+    "## kapacitorctl",
+    "`kapacitorctl` manages a cluster. `kapacitorctl help COMMAND` shows the options of a command.",
+    commandTable(CTL_COMMANDS, code),
+    "## kapacitord",
+    "`kapacitord` is the server. `kapacitord help COMMAND` shows the options of a command.",
+    commandTable(DAEMON_COMMANDS, code),
   ].join("\n\n");
 }
 
-const block = (text: string): string => `\`\`\`\n${text.trimEnd()}\n\`\`\``;
+function commandTable(
+  commands: readonly Pick<CommandInfo, "name" | "summary" | "hidden" | "verbs">[],
+  format: (name: string) => string,
+): string {
+  const rows = commands
+    .filter(({ hidden }) => hidden !== true)
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, summary, verbs = {} }) => [
+      format(name),
+      prose(summary),
+      Object.keys(verbs).map(code).join(", "),
+    ]);
+  return table(["Command", "Purpose", "Subcommands"], rows);
+}

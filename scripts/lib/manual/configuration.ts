@@ -34,13 +34,17 @@ const SHARED = [
   { title: "SASL keys", keys: /^sasl[-_]/, from: "kafka" },
 ] as const;
 
+const COMMON_TITLE = "Common keys";
+
 export function configurationTables(): string {
   const sections = declaredSections();
   const parts = partsOf(sections.filter((section) => !isWithoutEffect(section)));
+  const shown = parts.flatMap(([, inside]) => inside);
+  const common = commonRows(shown);
   const unsupported = sections.filter(isWithoutEffect);
-  const names = (isIgnored: boolean): string =>
+  const names = (wantsIgnored: boolean): string =>
     unsupported
-      .filter(({ ignored }) => (ignored !== undefined) === isIgnored)
+      .filter(({ ignored }) => (ignored !== undefined) === wantsIgnored)
       .map(({ name }) => code(`[${name}]`))
       .join(", ");
   return [
@@ -50,7 +54,10 @@ export function configurationTables(): string {
     ),
     "## Global keys",
     keyTable(keyRows(declaredGlobals().fields, [""])),
-    ...parts.flatMap(([, inside]) => inside).flatMap(sectionText),
+    ...shown.flatMap((section) => sectionText(section, common)),
+    `## ${COMMON_TITLE}`,
+    "These keys have the same meaning and default in every section that lists them as common keys.",
+    keyTable([...common.values()].toSorted((a, b) => (a.key < b.key ? -1 : 1))),
     ...SHARED.flatMap(({ title, keys, from }) => {
       const { fields = {} } = sections.find(({ name }) => name === from) ?? {};
       return [`## ${title}`, keyTable(keyRows(fields, [from]).filter(({ key }) => keys.test(key)))];
@@ -90,18 +97,41 @@ function isWithoutEffect(section: Section): boolean {
   return section.ignored !== undefined || section.unavailable([enabled]) !== undefined;
 }
 
-function sectionText({ name, doc, list, overridable, fields }: Section): readonly string[] {
+function sectionText(section: Section, common: ReadonlyMap<string, KeyRow>): readonly string[] {
+  const { name, doc, list, overridable } = section;
   const title = list === undefined ? `[${name}]` : `[[${name}]]`;
-  const all = keyRows(fields, [name]);
-  const shared = SHARED.filter(({ keys }) => all.filter(({ key }) => keys.test(key)).length > 1);
-  const own = all.filter(({ key }) => !shared.some(({ keys }) => keys.test(key)));
+  const { rows, shared } = rowsOf(section);
+  const own = rows.filter((row) => !common.has(printed(row)));
+  const names = rows.filter((row) => !own.includes(row)).map(({ key }) => code(key));
   const links = shared.map(({ title: shown }) => `[${shown}](#${anchor(shown)})`);
   return [
     `## ${code(title)}`,
     overridable ? prose(doc) : `${prose(doc)} ${restartNote(name)}`,
+    names.length === 0 ? "" : `[${COMMON_TITLE}](#${anchor(COMMON_TITLE)}): ${names.join(", ")}.`,
     keyTable(own),
-    ...(links.length === 0 ? [] : [`This section also accepts the ${links.join(" and the ")}.`]),
-  ];
+    links.length === 0 ? "" : `This section also accepts the ${links.join(" and the ")}.`,
+  ].filter((paragraph) => paragraph !== "");
+}
+
+/** The groups of `SHARED` keys that a section has, and the rows of its other keys. */
+function rowsOf({ name, fields }: Section) {
+  const all = keyRows(fields, [name]);
+  const shared = SHARED.filter(({ keys }) => all.filter(({ key }) => keys.test(key)).length > 1);
+  return { shared, rows: all.filter(({ key }) => !shared.some(({ keys }) => keys.test(key))) };
+}
+
+/**
+ * The rows that several sections would repeat, by their text. Only a key's most frequent row is
+ * common, so that its name identifies one row of that table.
+ */
+function commonRows(sections: readonly Section[]): ReadonlyMap<string, KeyRow> {
+  const rows = sections.flatMap((section) => rowsOf(section).rows).filter((row) => !isIgnored(row));
+  const common = [...Map.groupBy(rows, ({ key }) => key).values()].flatMap((sameKey) => {
+    const variants = [...Map.groupBy(sameKey, printed).values()];
+    const [mostFrequent = []] = variants.toSorted((a, b) => b.length - a.length);
+    return mostFrequent.length > 1 ? mostFrequent.slice(0, 1) : [];
+  });
+  return new Map(common.map((row) => [printed(row), row]));
 }
 
 function restartNote(section: string): string {
@@ -131,21 +161,27 @@ const TYPES: Readonly<Record<FieldShape["kind"], string>> = {
   "table-map": "table of tables",
 };
 
+const isIgnored = ({ doc }: KeyRow): boolean => doc.startsWith("Accepted");
+
 /** Keys that are accepted for compatibility only are listed below the table, by name. */
 function keyTable(rows: readonly KeyRow[]): string {
-  const isIgnored = ({ doc }: KeyRow): boolean => doc.startsWith("Accepted");
   const ignored = rows.filter(isIgnored).map(({ key }) => code(key));
-  const cells = rows
-    .filter((row) => !isIgnored(row))
-    .map(({ key, field, doc }) => {
-      const { text, initial } = splitDefault(doc);
-      const shown = initial === "" ? defaultText(field) : prose(initial);
-      return [code(key), TYPES[field.shape.kind], shown, prose(text)];
-    });
-  const note = `Accepted for compatibility and ignored: ${ignored.join(", ")}.`;
-  const keys = table(["Key", "Type", "Default", "Description"], cells);
-  return ignored.length === 0 ? keys : `${keys}\n\n${note}`;
+  const cells = rows.filter((row) => !isIgnored(row)).map(cellsOf);
+  return [
+    ...(cells.length === 0 ? [] : [table(["Key", "Type", "Default", "Description"], cells)]),
+    ...(ignored.length === 0
+      ? []
+      : [`Accepted for compatibility and ignored: ${ignored.join(", ")}.`]),
+  ].join("\n\n");
 }
+
+function cellsOf({ key, field, doc }: KeyRow): readonly string[] {
+  const { text, initial } = splitDefault(doc);
+  const shown = initial === "" ? defaultText(field) : prose(initial);
+  return [code(key), TYPES[field.shape.kind], shown, prose(text)];
+}
+
+const printed = (row: KeyRow): string => cellsOf(row).join("|");
 
 /** `path` starts with the section name. */
 function keyRows(fields: Fields, path: readonly string[]): KeyRow[] {

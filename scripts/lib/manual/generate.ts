@@ -5,8 +5,8 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { apiReference } from "./api.ts";
-import { commandPages } from "./commands.ts";
+import { apiIndex } from "./api.ts";
+import { commandIndex } from "./commands.ts";
 import { configurationTables } from "./configuration.ts";
 import { functionTable, influxqlTable } from "./functions.ts";
 import { handlerIndex, handlerTable } from "./handlers.ts";
@@ -21,10 +21,10 @@ const MARKED = /(<!-- drawn: (\S+) ?(.*?) -->\n)[\s\S]*?(<!-- \/drawn -->)/g;
 
 /** The generator for each kind of marker. It returns `undefined` for an unknown name. */
 const GENERATORS: Readonly<Record<string, (name: string) => string | undefined>> = {
-  api: apiReference,
+  api: apiIndex,
   calls: callTable,
   case: caseText,
-  commands: commandPages,
+  commands: commandIndex,
   configuration: configurationTables,
   event: eventExample,
   figures: headlineFigures,

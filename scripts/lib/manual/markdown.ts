@@ -1,5 +1,7 @@
 /** Formats Markdown tables and escapes their cells. */
 
+import { entryAnchorOf } from "#manual/parts.ts";
+
 /** Omits columns that are empty in all rows. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const used = head.map((_, i) => rows.some((row) => (row[i] ?? "") !== ""));
@@ -16,6 +18,11 @@ const cell = (text: string): string => text.replaceAll("|", "\\|").replaceAll("\
 export function splitDefault(doc: string): { readonly text: string; readonly initial: string } {
   const [, text = doc, initial = ""] = /^(.*) Default: (.*)\.$/s.exec(doc) ?? [];
   return { text, initial };
+}
+
+/** Gives an entry of an index the anchor that a heading with this title would have. */
+export function anchored(title: string, text: string): string {
+  return `<a id="${entryAnchorOf(title)}"></a>${text}`;
 }
 
 /** Formats any text as inline code. */

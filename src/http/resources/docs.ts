@@ -31,24 +31,29 @@ function page(version: string): Response {
 }
 
 function entry(method: string, path: string, operation: OpenApiOperation): string {
-  const { summary, parameters, requestBody, responses } = operation;
+  const { operationId, summary, parameters, requestBody, responses } = operation;
   const query = parameters
     .filter((one) => one.in === "query")
-    .map((one) => [one.name, one] as const);
+    .map(({ name, description = "", schema }): Row => [name, description, JSON.stringify(schema)]);
+  const statuses = Object.entries(responses).map(
+    ([status, { description }]): Row => [status, description],
+  );
+  const atRoot = operation["x-at-root"] ? ` This path also works without ${API_ROOT}.` : "";
   const success = Object.values(responses)[0]?.content;
   return `<details><summary><b>${method.toUpperCase()}</b> <code>${html(path)}</code> ${html(summary)}</summary>
-${rows("Query", query)}${json(requestBody?.content)}${rows("Responses", Object.entries(responses))}${json(success)}</details>`;
+<p>Operation ID: <code>${operationId}</code>. Access: <code>${operation["x-access"]}</code>.${atRoot}</p>
+${rows("Query", query)}${json(requestBody?.content)}${rows("Responses", statuses)}${json(success)}</details>`;
 }
 
 const json = (value: unknown): string =>
   value === undefined ? "" : `<pre>${html(JSON.stringify(value, undefined, 2))}</pre>`;
 
-type Row = readonly [name: string, { readonly description?: string | undefined }];
+type Row = readonly [name: string, ...cells: string[]];
 
 function rows(title: string, entries: readonly Row[]): string {
   const lines = entries.map(
-    ([key, { description = "" }]) =>
-      `<tr><td><code>${html(key)}</code></td><td>${html(description)}</td></tr>`,
+    ([key, ...cells]) =>
+      `<tr><td><code>${html(key)}</code></td>${cells.map((cell) => `<td>${html(cell)}</td>`).join("")}</tr>`,
   );
   return lines.length === 0 ? "" : `<table><caption>${title}</caption>${lines.join("")}</table>`;
 }
