@@ -16,6 +16,7 @@ import decisionsPage from "../../docs/contributing/decisions.md" with { type: "t
 import deliveryPage from "../../docs/contributing/delivery.md" with { type: "text" };
 import heldEventsPage from "../../docs/contributing/held-events.md" with { type: "text" };
 import indexPage from "../../docs/contributing/index.md" with { type: "text" };
+import internalLimitsPage from "../../docs/contributing/internal-limits.md" with { type: "text" };
 import knownFaultsPage from "../../docs/contributing/known-faults.md" with { type: "text" };
 import lateDataDetailsPage from "../../docs/contributing/late-data-details.md" with {
   type: "text",
@@ -112,6 +113,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["contributing/delivery.md", deliveryPage],
   ["contributing/held-events.md", heldEventsPage],
   ["contributing/index.md", indexPage],
+  ["contributing/internal-limits.md", internalLimitsPage],
   ["contributing/known-faults.md", knownFaultsPage],
   ["contributing/late-data-details.md", lateDataDetailsPage],
   ["contributing/protocol.md", protocolPage],

@@ -22,8 +22,7 @@ const QUESTION_WEIGHT = 100;
 const LINE_LENGTH = 160;
 
 /** Reference pages: every option, key and command. They come late, because most people search for how to do something. */
-const REFERENCE =
-  /^(handlers|configuration|commands|api-reference|performance|limits|glossary)\.md/;
+const REFERENCE = /^(handlers|configuration|commands|api-reference|limits|glossary)\.md/;
 
 /**
  * Node names such as log, window and stats usually mean something else in a question, so these

@@ -70,7 +70,7 @@ export const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ["operations.md#alerts-as-code", ["gitops", "git", "ci"]],
   ["operations.md#backup-and-restore", ["backups", "disaster recovery", "restore deleted task"]],
   ["upgrading.md#rollback", ["downgrade"]],
-  ["operations.md#sizing", ["capacity planning", "memory"]],
+  ["performance.md#capacity", ["capacity planning", "memory", "sizing"]],
   ["recipes.md#business-hours", ["office hours", "working hours"]],
   ["recipes.md#host-stops-reporting", ["host down", "server down", "offline"]],
   ["recipes.md#sustained-high-cpu", ["spike", "pending"]],

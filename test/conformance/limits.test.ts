@@ -1,4 +1,7 @@
-/** `docs/limits.md` states the value of every limit that a user can reach. */
+/**
+ * `docs/limits.md` states the value of every limit that a user's input can reach, and
+ * `docs/contributing/internal-limits.md` those of the caches and timers whose effects can be seen.
+ */
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -21,9 +24,9 @@ const UNITS: Readonly<Record<string, number>> = {
   day: 86_400_000,
 };
 
-/** Each row of the page names its constants in an HTML comment. */
-const rows = read("docs/limits.md")
-  .split("\n")
+/** Each row of the pages names its constants in an HTML comment. */
+const rows = ["docs/limits.md", "docs/contributing/internal-limits.md"]
+  .flatMap((path) => read(path).split("\n"))
   .filter((line) => /^\| (?!Item)/.test(line))
   .map((line) => {
     const [, number = "", unit = ""] = /\| ([\d,]+) ?(\w*?)s? \|/.exec(line) ?? [];

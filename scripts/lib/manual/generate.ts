@@ -13,7 +13,7 @@ import { handlerIndex, handlerTable } from "./handlers.ts";
 import { healthAlertTable } from "./health-alerts.ts";
 import { eventExample, templateExamples } from "./messages.ts";
 import { nodeTable } from "./nodes.ts";
-import { headlineFigures, quickStart } from "./overview.ts";
+import { capacity, headlineFigures, quickStart } from "./overview.ts";
 import { callTable, recordTable } from "./protocol.ts";
 import { recipeText, scriptText } from "./recipes.ts";
 
@@ -23,6 +23,7 @@ const MARKED = /(<!-- drawn: (\S+) ?(.*?) -->\n)[\s\S]*?(<!-- \/drawn -->)/g;
 const GENERATORS: Readonly<Record<string, (name: string) => string | undefined>> = {
   api: apiIndex,
   calls: callTable,
+  capacity,
   case: caseText,
   commands: commandIndex,
   configuration: configurationTables,

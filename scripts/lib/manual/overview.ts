@@ -10,6 +10,11 @@ export function quickStart(): string | undefined {
   return step?.replace(/^<!--.*\n/gm, "").replace(/^```tick.*/m, "```js");
 }
 
+/** The bold sentence with which the section on capacity begins. */
+export function capacity(): string | undefined {
+  return /^## Capacity\n\n\*\*(.*?)\*\*/ms.exec(readFileSync("docs/performance.md", "utf8"))?.[1];
+}
+
 /** The first two values select a figure in the benchmark table. */
 export const HEADLINES: readonly (readonly [
   bench: string,
@@ -44,6 +49,6 @@ export function headlineFigures(): string {
     return [label, `${median} ${unit}`];
   });
   const more =
-    "See [Performance](docs/performance.md) for the hardware, the method and more figures.";
+    "See [Sizing and performance](docs/performance.md) for the hardware, the method and more figures.";
   return `${table(["Measurement", "Result"], rows)}\n\n${more}`;
 }
