@@ -7,6 +7,7 @@ import { setSeverityLevels } from "#alertmanager/level-matcher.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { RouteService } from "#delivery/handlers/routing/route-service.ts";
 import type { AlertService } from "#delivery/service/alert-service.ts";
+import { NO_TASKS } from "#delivery/service/unconnected.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Suspension } from "#ownership/suspension.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
@@ -18,6 +19,7 @@ import type { AlertPorts } from "./start/alerting.ts";
 import { openAlerting } from "./start/alerting.ts";
 import type { Base } from "./start/base.ts";
 import { openDelivery } from "./start/delivery.ts";
+import { deliveryLinks, taskLinks } from "./start/delivery-links.ts";
 import type { EnginePorts } from "./start/engine.ts";
 import { openEngine } from "./start/engine.ts";
 import { openHealth } from "./start/health.ts";
@@ -52,11 +54,24 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   const member = openMember(base, ports);
   const alerting = openAlerting(base, member, ports, closers);
   followSuspension(ports, alerting.alerts);
-  const delivery = openDelivery(member, alerting, ports);
+  const delivery = openDelivery(member, alerting, ports.startupWaitMs);
   const history = openHistory(member, alerting, delivery);
   const placement = openPlacement(member, delivery, ports.suspension);
   const auth = openAuthTables(member);
   const acks = openAcks(member, alerting, delivery, history);
+  const oncall = openOncall(member, alerting, delivery, {
+    routes: (): RouteService => replicated.routes,
+    silences: (): SilenceService => replicated.silencing.silences,
+    acks,
+    levelOf,
+  });
+  let linkedTasks = NO_TASKS;
+  const links = deliveryLinks(member, alerting, delivery, {
+    canConnect: ports.canConnect,
+    directory: oncall.directory,
+    tasks: () => linkedTasks,
+  });
+  alerting.alerts.connect(links);
   const replicated = {
     member,
     alerting,
@@ -64,12 +79,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
     placement,
     auth,
     acks,
-    oncall: openOncall(member, alerting, delivery, {
-      routes: (): RouteService => replicated.routes,
-      silences: (): SilenceService => replicated.silencing.silences,
-      acks,
-      levelOf,
-    }),
+    oncall,
     routes: openRoutes(member, alerting, delivery, base.run.alertmanager !== undefined),
     silencing: openSilences(member, alerting, delivery, history),
     history,
@@ -81,11 +91,9 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   closers.push(() => ports.leave());
   closers.push(() => alerting.alerts.ending());
   const engine = openEngine(base, replicated, ports, closers);
-  return {
-    ...replicated,
-    engine,
-    tasks: openTasks(base, { ...replicated, engine }, closers),
-  };
+  const tasks = openTasks(base, { ...replicated, engine }, closers);
+  linkedTasks = taskLinks(engine, tasks, placement);
+  return { ...replicated, engine, tasks, links };
 }
 
 /** Starts the tasks with the cluster's alert levels, and then resumes pending notifications. */

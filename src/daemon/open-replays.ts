@@ -100,7 +100,7 @@ export async function openReplays(deps: ReplayServicesDeps, closers: Closers) {
         deps,
         {
           ...services,
-          alerts,
+          alerts: alerts.port,
           log: deps.log.with({ service: "kapacitor", task_master: name }),
           taskFailed,
         },

@@ -42,9 +42,7 @@ export interface DeliveryContext {
   readonly others: OtherOwners;
   readonly inhibition: Inhibition;
   /** Asks this member's engine. */
-  readonly latestPoint?:
-    | ((task: string, topic: string, id: string) => LatestPoint | undefined)
-    | undefined;
+  latestPoint(task: string, topic: string, id: string): LatestPoint | undefined;
   readonly confirmation: Confirmation;
   readonly routing: Routing;
 }

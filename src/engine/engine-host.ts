@@ -23,6 +23,7 @@ import { OverloadRecord } from "./overload/overload-record.ts";
 import type {
   EngineHost,
   EngineServices,
+  HostServices,
   IngressCount,
   NodeErrors,
   PartitionedEngine,
@@ -85,7 +86,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   /** The alert IDs of `forgetRestoredAlert`, by task. */
   readonly #finishedAlerts = new Map<string, Set<string>>();
 
-  constructor(services: EngineServices, table: SeriesTable, options: EngineOptions) {
+  constructor(services: HostServices, table: SeriesTable, options: EngineOptions) {
     const engine = { master: () => this.#master, writes: () => this.#writes };
     const alerts = engineAlerts(services.alerts, engine, options.isReplay === true);
     this.#skips = new SkippedWork(services.clock, (id) => this.#master.get(id)?.definition);

@@ -268,33 +268,33 @@ export interface GlobalHandlers {
 /** The topics, as the engine's alert nodes use them. */
 export interface AlertPort extends EventPublisher {
   /** Returns true if other members must be asked before the event is published. */
-  hold?(propose: () => Proposal): boolean;
+  hold(propose: () => Proposal): boolean;
   /** See `TaskObserver`. */
-  isHolding?(event: RaisedEvent): boolean;
+  isHolding(event: RaisedEvent): boolean;
   /** See `TaskObserver`. */
-  setBackFrom?(task: string, series: Series): number | undefined;
+  setBackFrom(task: string, series: Series): number | undefined;
   /** Records an event from a reprocessed point. It was already sent, so no handler is notified. */
-  repeated?(event: RaisedEvent, scope: "cluster" | "local"): void;
+  repeated(event: RaisedEvent, scope: "cluster" | "local"): void;
   /** Records an inhibited event, so that users can see why they were not notified. */
-  inhibited?(
+  inhibited(
     event: Pick<RaisedEvent, "topic" | "shownIn" | "id" | "time" | "level" | "category">,
   ): void;
   /** Reports a critical alert that another alert has inhibited from its start to its end. */
-  suppressed?(event: RaisedEvent, source: InhibitingAlert): void;
+  suppressed(event: RaisedEvent, source: InhibitingAlert): void;
   /** Gives a firing alert new texts without notifying anybody. */
-  revise?(topic: string, revision: Revision): void;
+  revise(topic: string, revision: Revision): void;
   /** True if the topic has no events, which lets callers skip rendering an ID for a lookup. */
   isBlank(topic: string): boolean;
   /** True if the topic's alerts reach routes, and all members omit the message of a silent recovery. */
-  takesSilentRecoveries?(topic: string): boolean;
+  takesSilentRecoveries(topic: string): boolean;
   /** The alerts of a topic that have at least this level. */
-  statesOf?(topic: string, minLevel: Level): readonly EventState[];
+  statesOf(topic: string, minLevel: Level): readonly EventState[];
   /** Last state of an ID in a topic, for restoring an alert node. */
   lastState(topic: string, id: string): EventState | undefined;
   /** True if the alert's stored state could not be read at a start. */
-  isStateLost?(topic: string, id: string): boolean;
+  isStateLost(topic: string, id: string): boolean;
   /** The state of an alert that was open when its topic was deleted, and has had no event since. */
-  deletedState?(topic: string, id: string): EventState | undefined;
+  deletedState(topic: string, id: string): EventState | undefined;
   /**
    * Opens an alert node's inline topic with its handlers. `named` is the script's named topic, or
    * "". Throws if a handler's options are invalid.
@@ -308,21 +308,27 @@ export interface AlertPort extends EventPublisher {
    * Detaches the alerts and notifications of an inline topic whose node was renumbered. The
    * returned function moves them to the new topic.
    */
-  takeInline?(topic: string): (to: string) => void;
+  takeInline(topic: string): (to: string) => void;
   /**
    * Like `takeInline`, for an alert node that was removed. The returned function resolves its alerts
    * at each receiver that does not get them from one of the `remaining` inline topics.
    */
-  removeInline?(topic: string, remaining: readonly string[]): () => void;
+  removeInline(topic: string, remaining: readonly string[]): () => void;
   /** Detaches the inline handlers; the state stays. */
   closeInline(topic: string): void;
   /** Called by each alert node when its task stops. */
-  taskStopped?(task: string): void;
+  taskStopped(task: string): void;
   /** Called by `PartitionHost.forget`. */
-  partitionLost?(part: number): void;
+  partitionLost(part: number): void;
   /** Resolves when everything published so far is durable. Rejects if the disk write fails. */
   settled(): Promise<void>;
 }
+
+/** What the engine needs of the topics. It implements the rest of `AlertPort` itself. */
+export type TopicPort = Omit<AlertPort, "hold" | "isHolding" | "setBackFrom">;
+
+/** The services that an engine is created with. Its tasks get `EngineServices`. */
+export type HostServices = Omit<EngineServices, "alerts"> & { readonly alerts: TopicPort };
 
 /** Persistent storage for task snapshots. */
 export interface SnapshotStore {

@@ -97,7 +97,7 @@ export class ReceivedAlerts {
   /** When the last alert was posted, in monotonic ms. */
   lastPostMs: number | undefined;
   /** Knows the alerts that fired before this server replaced an Alertmanager. */
-  importedLog: Pick<ImportedLog, "isOpen"> | undefined;
+  importedLog: ImportedLog | undefined;
   readonly #deps: ReceivedAlertsDeps;
   readonly #senders: Senders;
   readonly #time: ClusterTime;

@@ -16,6 +16,8 @@ import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import type { TopicStore } from "#alert/topics/topic-store.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
 import { AlertService } from "#delivery/service/alert-service.ts";
+import type { DeliveryLinks } from "#delivery/service/links.ts";
+import { NO_LINKS } from "#delivery/service/unconnected.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type Log, type LogEntry, logTo, silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -339,6 +341,16 @@ export interface Bench {
   readonly logged: LogEntry[];
 }
 
+const linksOf = new WeakMap<AlertService, DeliveryLinks>();
+
+/** Replaces some links of a service that no daemon has wired, and keeps the others. */
+export function connect(service: AlertService, changes: Partial<DeliveryLinks>): void {
+  const links = { ...(linksOf.get(service) ?? NO_LINKS), ...changes };
+  linksOf.set(service, links);
+  service.connect(links);
+  if (changes.ownership !== undefined) service.open();
+}
+
 /** An alert service over fakes, on a virtual clock. */
 export function bench(
   kinds: readonly HandlerKind[],
@@ -383,7 +395,7 @@ export function bench(
     ...(options.disabled === undefined ? {} : { disabled: options.disabled }),
   });
   const ownership = new LocalOwnership(service);
-  service.setOwnership(ownership);
+  connect(service, { ownership });
   return { service, ownership, clock, store, logged };
 }
 

@@ -5,6 +5,7 @@ import { oncall } from "#handlers/kinds/oncall.ts";
 import type { Directory, Person } from "#oncall/directory.ts";
 import {
   bench,
+  connect,
   event,
   FakeKind,
   MemoryDatabase,
@@ -73,7 +74,7 @@ export function begin(
     availableUntil: () => Number.POSITIVE_INFINITY,
     onChange: (listener) => void listeners.push(listener),
   };
-  service.setDirectory(asked);
+  connect(service, { directory: asked });
   service.handlers.set(spec({ id: "ops", match: "FALSE" }));
   service.handlers.set(
     spec({ id: "night", kind: "oncall", match: "level() == CRITICAL", options: { ...options } }),

@@ -11,7 +11,14 @@ import {
   shiftNotificationEvent,
 } from "#oncall/notifications/shift-notification-event.ts";
 import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
-import { bench, FakeKind, MemoryDatabase, MemoryTopicStore, quiet } from "../alert/support.ts";
+import {
+  bench,
+  connect,
+  FakeKind,
+  MemoryDatabase,
+  MemoryTopicStore,
+  quiet,
+} from "../alert/support.ts";
 import { oncallSite } from "./oncall-site.ts";
 
 const zone = "Europe/Berlin";
@@ -185,14 +192,16 @@ describe("delivery", () => {
   const made = (fake: FakeKind, options: Parameters<typeof bench>[1] = {}) => {
     const one = bench([fake.kind()], options);
     const ways = [{ kind: "fake", options: null, afterMs: 0 }];
-    one.service.setDirectory({
-      people: () => [{ id: "anna", name: "Anna", ways }],
-      has: () => true,
-      duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
-      channels: () => [],
-      dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
-      availableUntil: () => Number.POSITIVE_INFINITY,
-      onChange() {},
+    connect(one.service, {
+      directory: {
+        people: () => [{ id: "anna", name: "Anna", ways }],
+        has: () => true,
+        duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+        channels: () => [],
+        dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
+        availableUntil: () => Number.POSITIVE_INFINITY,
+        onChange() {},
+      },
     });
     one.service.sink.recovered();
     return one;

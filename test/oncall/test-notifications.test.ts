@@ -5,7 +5,7 @@ import type { AlertEvent } from "#alert/events/event.ts";
 import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { TestNotifier } from "#oncall/notifications/test-notifications.ts";
-import { bench, event, FakeKind, quiet } from "../alert/support.ts";
+import { bench, connect, event, FakeKind, quiet } from "../alert/support.ts";
 import { oncallSite } from "./oncall-site.ts";
 
 const zone = "Europe/Berlin";
@@ -39,7 +39,7 @@ test("each contact method of each person is tested once, with its error", async 
     { id: "dana", zone, ways: [chat("dana")] },
   ];
   for (const one of people) await site.service.savePerson(one);
-  service.setDirectory(site.directory);
+  connect(service, { directory: site.directory });
   const rota = { id: "storage", zone, people: ["anna", "ben", "chris"], turn: "daily" };
   await site.service.saveRota(rota);
   const rehearsals = new TestNotifier({
@@ -79,7 +79,7 @@ test("the internal handlers follow the people records, and ignore other events o
   const site = oncallSite("2027-03-15T09:00");
   const ways = [{ kind: "fake", options: { to: "a" } }];
   await site.service.savePerson({ id: "anna", zone, ways });
-  service.setDirectory(site.directory);
+  connect(service, { directory: site.directory });
   clock.advance(1);
   const listed = () => service.reports.handlerReports("kapacitor:oncall").map(({ id }) => id);
   expect(listed()).toEqual(["anna"]);
@@ -102,14 +102,16 @@ test("thousands of handlers are attached in slices, and one that is needed immed
   const { service, clock } = bench([fake.kind()]);
   const ways = [{ kind: "fake", options: null, afterMs: 0 }];
   const people = Array.from({ length: 1_000 }, (_, i) => ({ id: `p${i}`, name: "", ways }));
-  service.setDirectory({
-    people: () => people,
-    has: () => true,
-    duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
-    channels: () => [],
-    dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
-    availableUntil: () => Number.POSITIVE_INFINITY,
-    onChange() {},
+  connect(service, {
+    directory: {
+      people: () => people,
+      has: () => true,
+      duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+      channels: () => [],
+      dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
+      availableUntil: () => Number.POSITIVE_INFINITY,
+      onChange() {},
+    },
   });
   const count = () => service.reports.handlerReports("kapacitor:oncall").length;
   const said = service.people.try("p999", 0, event());

@@ -285,7 +285,7 @@ describe.each(repeats([1, 3]))("%d members with Alertmanager's notification log"
   function swapped() {
     const site = new RoutedCluster(members, FILE);
     for (let i = 0; i < members; i++) {
-      site.call(async ({ alerts, clock, tasks }) => {
+      site.call(async ({ clock, tasks }) => {
         const entry = {
           groupKey: "{}:{}",
           receiver: "team",
@@ -294,7 +294,6 @@ describe.each(repeats([1, 3]))("%d members with Alertmanager's notification log"
           firing: new Set([a, b].map(labelsHash)),
         };
         tasks.receivedAlerts.importedLog = new ImportedLog([entry], labelsHash);
-        alerts.setImportedLog(tasks.receivedAlerts.importedLog);
       }, i);
     }
     return site;

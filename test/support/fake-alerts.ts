@@ -1,10 +1,11 @@
 /** An `AlertPort` that records published events and serves state from them. */
 
 import { type AlertEvent, type EventState, stateOf } from "#alert/events/event.ts";
-import type { AlertPort, GlobalHandlers } from "#engine/ports.ts";
+import { NULL_ALERTS } from "#engine/null-alerts.ts";
+import type { GlobalHandlers } from "#engine/ports.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 
-export class FakeAlerts implements AlertPort {
+export class FakeAlerts {
   readonly events: AlertEvent[] = [];
   readonly scopes: ("cluster" | "local")[] = [];
   /** Inline handlers of open topics. */
@@ -62,3 +63,5 @@ export class FakeAlerts implements AlertPort {
     return this.safe;
   }
 }
+
+Object.setPrototypeOf(FakeAlerts.prototype, NULL_ALERTS);

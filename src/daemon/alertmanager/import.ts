@@ -38,9 +38,7 @@ export class AlertmanagerImport {
     const added = [...this.#decode(source, read, readNotificationLog)];
     if (added.length === 0) return 0;
     this.#entries = [...this.#entries, ...added].sort((a, b) => b.sentMs - a.sentMs);
-    const imported = new ImportedLog(this.#entries, labelsHash);
-    this.#features.alerting.alerts.setImportedLog(imported);
-    this.#features.tasks.receivedAlerts.importedLog = imported;
+    this.#features.tasks.receivedAlerts.importedLog = new ImportedLog(this.#entries, labelsHash);
     return added.length;
   }
 

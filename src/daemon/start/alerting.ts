@@ -13,6 +13,7 @@ import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import type { DeliveryLimits } from "#delivery/limits.ts";
 import { AlertService } from "#delivery/service/alert-service.ts";
+import type { DeliveryLinks } from "#delivery/service/links.ts";
 import { endPrograms } from "#handlers/programs.ts";
 import { AlertRates } from "#health/alert-rates.ts";
 import type { WatchedAlerts } from "#health/self-monitoring.ts";
@@ -44,6 +45,7 @@ export interface Alerting {
   readonly rates: AlertRates;
   /** Each is called once for each event, before its handlers are selected. */
   readonly eventListeners: EventListener[];
+  readonly suppressionListeners: DeliveryLinks["suppressed"][];
   readonly alertmanagerStats: AlertmanagerStats;
   /** The source of charts needs the tasks, so it is set later. */
   readonly charts: { source?: ChartSource };
@@ -80,7 +82,8 @@ export function openAlerting(
   closers.push(() => alerts.close());
   alerts.handlers.global.sync();
   base.overrides.onCurrent((sections) => alerts.handlers.configured(sections));
-  return { alerts, history, services, rates, eventListeners, ackLinks, alertmanagerStats, charts };
+  const listeners = { eventListeners, suppressionListeners: [] };
+  return { alerts, history, services, rates, ...listeners, ackLinks, alertmanagerStats, charts };
 }
 
 function alertServicesOf({ config, run, log: root, server, overrides }: Base): AlertServices {

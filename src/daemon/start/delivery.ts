@@ -2,7 +2,6 @@
 
 import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { Topics } from "#alert/ports.ts";
-import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { ClusterHandlerStates } from "#delivery/reports/cluster-handler-states.ts";
 import { LastFiringSync } from "#delivery/routes/last-firing-sync.ts";
@@ -17,9 +16,7 @@ import { HandlerReplication } from "#topics/handler-replication.ts";
 import { replicatedTopics } from "#topics/replicated-topics.ts";
 import { RestoredDisk } from "#topics/restored-disk.ts";
 import { TopicSync } from "#topics/topic-sync.ts";
-import type { MemberPorts } from "../features.ts";
-import type { Member } from "../member.ts";
-import { isKnownToAll, unsupported } from "../member.ts";
+import { isKnownToAll, type Member } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
 
 export interface Delivery {
@@ -45,11 +42,10 @@ const isShared = (topic: string): boolean => !isInline(topic);
 export function openDelivery(
   member: Member,
   { alerts, history }: Alerting,
-  { canConnect, startupWaitMs }: Pick<MemberPorts, "canConnect" | "startupWaitMs">,
+  startupWaitMs: number,
 ): Delivery {
   const { registry, settings } = member;
   const parts = { ...member, alerts, stamps: new EventStamps(member) };
-  alerts.reachability.canConnect = canConnect;
   const standing: Standing = new Standing({
     ...member,
     receivers: alerts.reachability,
@@ -60,7 +56,7 @@ export function openDelivery(
   const ownership = makeOwnership(parts, standing, startupWaitMs);
   // Its listeners come first, so that nothing is sent between a reconnect and the return.
   registry.add(standing);
-  registry.add({ open: () => alerts.setOwnership(ownership) });
+  registry.add({ open: () => alerts.open() });
   registry.add(ownership);
   const fullSyncMs = settings.fullSyncIntervalMs;
   const handlers = new HandlerReplication(
@@ -85,18 +81,6 @@ export function openDelivery(
     disk: registry.add(new RestoredDisk(syncParts)),
   });
   registry.add(topicSync);
-  alerts.connectPeers({
-    knownUntil: () => topicSync.knownUntil(),
-    refresh: () => topicSync.refresh(),
-    omitSilentRecoveries: () => unsupported(member, ["silent recoveries"]) === undefined,
-    hasLegacyOwner(topic) {
-      const { acting, home } = ownership.owners(topic);
-      const owners = member.membership
-        .view()
-        .members.filter(({ id }) => acting.includes(id) && home.includes(id));
-      return missingCapabilityError(owners, () => ["turns of route groups"]) !== undefined;
-    },
-  });
   alerts.failures.share(member.shared.of(deliveryFailures));
   const lastFirings = registry.add(
     new LastFiringSync({ ...member, firings: () => alerts.unsentFirings }),

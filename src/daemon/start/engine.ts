@@ -12,7 +12,7 @@ import type { IoPorts, UdfInfo } from "#engine/io-ports.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import { defineUdf } from "#engine/points/udf-node.ts";
-import type { EngineServices } from "#engine/ports.ts";
+import type { HostServices } from "#engine/ports.ts";
 import type { TaskMasterOptions } from "#engine/runtime/task-master.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { isMemoryShort as isProcessMemoryShort, spareMemory } from "#health/free-memory.ts";
@@ -66,13 +66,13 @@ export interface EnginePorts {
 
 export interface Engine {
   /** The listeners for tasks that an error has stopped. */
-  readonly onFailure: EngineServices["taskFailed"][];
+  readonly onFailure: HostServices["taskFailed"][];
   readonly engine: InProcessEngine;
   readonly outside: EngineAdapters;
   readonly udfs: UserFunctions["infos"];
   readonly snapshots: StoredSnapshots;
   /** The services that engines of replays share with the main one. */
-  readonly services: Omit<EngineServices, "taskFailed">;
+  readonly services: Omit<HostServices, "taskFailed">;
   readonly options: Pick<TaskMasterOptions, "environment" | "specs">;
 }
 

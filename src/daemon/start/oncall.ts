@@ -69,7 +69,6 @@ export function openOncall(
     },
   });
   registry.add(oncall);
-  alerts.setDirectory(oncall.directory);
   const sender: ShiftNotificationSender = {
     // An older release would treat shift reminders as alerts.
     get isOwner() {

@@ -67,6 +67,8 @@ export interface Tasks extends RuleInputs {
   /** The caller must open this service. */
   readonly receivedAlerts: ReceivedAlerts;
   readonly checkIns: CheckIns;
+  /** True if the task's Prometheus is down, on whichever member runs the task. */
+  isUnconfirmed(task: string): boolean;
   /** The handler definitions that the API and the load directory edit. */
   readonly handlers: HandlerDefinitions;
   readonly definitions: DefinitionServices;
@@ -263,11 +265,6 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
       runners.reportUnconfirmed([...failing].filter(isUnconfirmed));
     }),
   );
-  alerts.setConfirmation({
-    isUnconfirmed: (topic, state) =>
-      state.task ? isUnconfirmed(state.task) : receivedAlerts.isUnconfirmed({ topic, state }),
-    version: () => receivedAlerts.version + outside.runner.version + runners.version,
-  });
   const orphans = new OrphanedAlerts({
     tasks,
     gone: deletedRules,
@@ -287,13 +284,6 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
     log,
   });
   closers.push(() => deletedTopics.close());
-  alerts.connectEngine({
-    inhibition: engine.inhibitors,
-    latestPoint: (task, topic, id) => engine.rules.latestPoint(task, topic, id),
-    forgetAlert: (task, id) => engine.forgetAlert(task, id),
-    forgetRestoredAlert: (task, id) => engine.forgetRestoredAlert(task, id),
-    orphanReason: (topic, state) => orphans.why({ topic, state }),
-  });
   const handlers = withResolveOnDelete({
     handlers: delivery.handlers,
     reads: delivery.topicReads,
@@ -353,6 +343,7 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
     orphans,
     receivedAlerts,
     checkIns,
+    isUnconfirmed,
     handlers,
   };
 }

@@ -38,7 +38,7 @@ export function watchResolvedAlerts(
   clock: Clock,
   troubleAfterMs: number,
 ): ResolvedUnreached {
-  const { alerts, eventListeners } = features.alerting;
+  const { alerts, eventListeners, suppressionListeners } = features.alerting;
   const resolved = new ResolvedUnreached({
     clock,
     table: features.health.unreachedRules,
@@ -49,7 +49,7 @@ export function watchResolvedAlerts(
       hasLogOf(features, topic) && !hasUnknownHandlers(features, taskName),
   });
   eventListeners.push((event, previousLevel) => resolved.record(event, previousLevel));
-  alerts.nodes.suppressed = (event, source) => resolved.recordSuppressed(event, source);
+  suppressionListeners.push((event, source) => resolved.recordSuppressed(event, source));
   return resolved;
 }
 

@@ -34,6 +34,9 @@ export interface WatchedQueue {
   forgetFailure(): void;
 }
 
+/** Probes the host of a receiver. Never rejects. */
+export type CanConnect = (origin: string, timeoutMs: number) => Promise<boolean>;
+
 interface Host {
   readonly origin: string;
   status: "unverified" | "reachable" | "unreachable";
@@ -57,8 +60,7 @@ const LOOPBACK = /\/\/(localhost|127\.[\d.]+|\[::1\])(:|$)/;
 
 export class Reachability implements ReceiverNetwork {
   reach: ReceiverNetwork["reach"] = "remote";
-  /** Never rejects. */
-  canConnect: (origin: string, timeoutMs: number) => Promise<boolean> = async () => true;
+  readonly #canConnect: CanConnect;
   readonly #clock: Clock;
   readonly #buffer: WriteBuffer;
   readonly #stored: Set<string>;
@@ -74,7 +76,13 @@ export class Reachability implements ReceiverNetwork {
   #cutOffMs: number | undefined;
 
   /** `urls` returns one for each handler that reaches people. It is empty if there is no address. */
-  constructor(clock: Clock, buffer: WriteBuffer, urls: () => readonly string[]) {
+  constructor(
+    clock: Clock,
+    buffer: WriteBuffer,
+    urls: () => readonly string[],
+    canConnect: CanConnect,
+  ) {
+    this.#canConnect = canConnect;
     this.#buffer = buffer;
     this.#stored = new Set(buffer.stored(probedHosts).map(([origin]) => origin));
     this.#clock = clock;
@@ -212,7 +220,7 @@ export class Reachability implements ReceiverNetwork {
     const cancel = this.#clock.after(PROBES.timeoutMs, () => {
       if (host.isInherited) this.#markUnreachable(host, beganWallMs);
     });
-    const connects = await this.canConnect(host.origin, PROBES.timeoutMs);
+    const connects = await this.#canConnect(host.origin, PROBES.timeoutMs);
     cancel();
     Object.assign(host, {
       isProbing: false,

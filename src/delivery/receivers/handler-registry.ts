@@ -21,7 +21,7 @@ import type { DeliveryLimits } from "../limits.ts";
 import { HandlerLog } from "../log/handler-log.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import type { LogRecord } from "../log/record.ts";
-import { Reachability } from "../queue/reachability.ts";
+import { type CanConnect, Reachability } from "../queue/reachability.ts";
 import { ReceiverQueues } from "../queue/receiver-queue.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { inlineId } from "./inline-handler-ids.ts";
@@ -29,6 +29,7 @@ import type { Notification } from "./notification.ts";
 import { StoppedTaskHandlers } from "./stopped-task-handlers.ts";
 
 export interface HandlerRegistryDeps {
+  readonly canConnect: CanConnect;
   readonly clock: Clock;
   readonly log: Log;
   readonly buffer: WriteBuffer;
@@ -69,11 +70,11 @@ export class HandlerRegistry {
   constructor(deps: HandlerRegistryDeps) {
     this.#deps = deps;
     const { clock, limits } = deps;
-    this.reachability = new Reachability(clock, deps.buffer, () =>
+    const urls = () =>
       this.all()
         .filter(reachesPeople)
-        .map(({ url }) => url),
-    );
+        .map(({ url }) => url);
+    this.reachability = new Reachability(clock, deps.buffer, urls, deps.canConnect);
     this.#handlerDeps = {
       reachability: this.reachability,
       limits,

@@ -8,5 +8,7 @@ export interface FullContext extends RoutesContext {
   readonly routing: Routing & { readonly turns?: GroupTurns };
 }
 
-/** Only `AlertService` and `RoutedHandlers` may write. */
-export type WritableContext = { -readonly [Field in keyof FullContext]: FullContext[Field] };
+/** Only `RoutedHandlers` may replace the routing. */
+export interface WritableContext extends FullContext {
+  routing: FullContext["routing"];
+}

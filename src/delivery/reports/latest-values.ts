@@ -30,7 +30,7 @@ export function latestValuesOf(
   const { id, level, message, task } = state;
   if (level === OK || !task || isFromPrometheus(topic, state)) return undefined;
   const textMs = dataTimeOf(state).ms;
-  const point = latestPoint?.(task, topic, id);
+  const point = latestPoint(task, topic, id);
   const { ms = textMs, numbers = [] } = point && point.ms > textMs ? point : {};
   const values = numbers
     .filter(({ atEvent, value }) =>

@@ -4,5 +4,5 @@ import type { DeliveryContext } from "../context.ts";
 import type { ImportedLog } from "./imported-log.ts";
 
 export interface RoutesContext extends DeliveryContext {
-  readonly importedLog?: ImportedLog;
+  readonly importedLog?: ImportedLog | undefined;
 }

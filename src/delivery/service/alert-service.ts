@@ -7,7 +7,7 @@
 
 import { type Acknowledgement, Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
-import type { EventState, OwnedEvent, RaisedEvent } from "#alert/events/event.ts";
+import type { OwnedEvent, RaisedEvent } from "#alert/events/event.ts";
 import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
 import { DisabledServices } from "#alert/handlers/disabled-services.ts";
 import type { HandlerKind, HandlerServices } from "#alert/handlers/handler.ts";
@@ -24,19 +24,11 @@ import type { RoutedTopics } from "#alertmanager/routed-topics.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
-import type { Directory } from "#oncall/directory.ts";
-import type { Ownership } from "#ownership/contract.ts";
 import { Silences } from "#silences/silence.ts";
 import type { Store } from "#storage/store.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { StoredTopics } from "#topics/stored-topics.ts";
-import type {
-  Confirmation,
-  DeliveryContext,
-  Inhibition,
-  OtherOwners,
-  RouteOptions,
-} from "../context.ts";
+import type { RouteOptions } from "../context.ts";
 import { createComponents, type DeliveryComponents } from "../dispatch/components.ts";
 import { EventProcessor } from "../dispatch/event-processor.ts";
 import { withEscalating } from "../escalation/silent-recoveries.ts";
@@ -58,15 +50,15 @@ import { Responses } from "../reconcile/responses.ts";
 import { KindCounts } from "../reports/kind-counts.ts";
 import type { LocalHistory } from "../reports/past-outcomes.ts";
 import { Reports, type ReportsDeps } from "../reports/reports.ts";
-import type { ImportedLog } from "../routes/imported-log.ts";
 import type { UnsentFirings } from "../routes/unsent-firings.ts";
 import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
+import type { DeliveryLinks } from "./links.ts";
 import { LocalTopics } from "./local-topics.ts";
 import { messageFacts } from "./message-facts.ts";
 import { NodeTopics } from "./node-topics.ts";
 import { OwnedEvents } from "./owned-events.ts";
 import { TopicMigration } from "./topic-migration.ts";
-import { UNCONNECTED, UNCONNECTED_CONTEXT } from "./unconnected.ts";
+import { NO_LINKS, NO_ROUTES, UNCONNECTED } from "./unconnected.ts";
 
 export interface AlertServiceOptions {
   /** The available handler kinds; see `handlers/kinds/registry.ts`. */
@@ -89,16 +81,6 @@ export interface AlertServiceOptions {
   readonly limits?: DeliveryLimits;
   /** The handler kinds that `-disable-handlers` turns off. */
   readonly disabled?: ReadonlySet<string>;
-}
-
-interface EnginePort {
-  readonly inhibition: Inhibition;
-  readonly latestPoint: DeliveryContext["latestPoint"];
-  /** Each owner calls it when a user resolves an alert manually. */
-  forgetAlert(task: string, id: string): void;
-  forgetRestoredAlert(task: string, id: string): void;
-  /** Says in reminders why a firing alert is orphaned. Empty if a task can still resolve it. */
-  orphanReason(topic: string, state: EventState): string;
 }
 
 export class AlertService {
@@ -140,11 +122,10 @@ export class AlertService {
   readonly #moved: TopicMigration;
   readonly #stateOf = (topic: string, id: string) => this.#topics.shownEvent(topic, id);
   readonly #isShared = (topic: string): boolean => this.#ownership.isShared(topic);
+  #links = NO_LINKS;
   #ownership = UNCONNECTED;
-  #engine: EnginePort | undefined;
   #early: { readonly event: RaisedEvent; readonly scope: "cluster" | "local" }[] = [];
   #earlyDropped = 0;
-  #directory: Directory | undefined;
 
   /** Builds the layers from the bottom up. Stored rows are loaded in this order. */
   constructor(options: AlertServiceOptions) {
@@ -191,11 +172,13 @@ export class AlertService {
     const left = new DeletedTaskAlerts();
     const shared = { components, maintenance: this.#maintenance, history, left, deleted };
     const settled = this.settled.bind(this);
+    const suppressed: DeliveryLinks["suppressed"] = (...report) =>
+      this.#links.suppressed(...report);
     this.topics = new LocalTopics(context, {
       ...shared,
-      ended: (task, id) => this.#engine?.forgetRestoredAlert(task, id),
+      ended: (task, id) => this.#links.tasks().forgetRestoredAlert(task, id),
     });
-    this.nodes = new NodeTopics(context, { ...shared, handlers, publish, settled });
+    this.nodes = new NodeTopics(context, { ...shared, handlers, publish, settled, suppressed });
     this.sink = this.#openSink();
     this.reports = this.#openReports(tools);
   }
@@ -211,11 +194,11 @@ export class AlertService {
       count: (name, tags, counter) => this.#counts.add(name, tags, counter),
       facts: messageFacts(
         () => this.#context,
-        () => this.#directory,
+        () => this.#links.directory,
       ),
       orphanReason: ({ topic, id }) => {
         const state = this.#topics.event(topic, id);
-        return (state && this.#engine?.orphanReason(topic, state)) ?? "";
+        return (state && this.#links.tasks().orphanReason(topic, state)) ?? "";
       },
     };
     const deps = { ...(disabled && { disabled }), services: given, clock, isTaken };
@@ -276,6 +259,7 @@ export class AlertService {
       messages: () => this.#messageUpdates,
       isOwner: (topic) => this.#ownership.isOwner(topic),
       pending: this.pendingIn,
+      canConnect: (origin, timeoutMs) => this.#links.canConnect(origin, timeoutMs),
     });
   }
 
@@ -283,7 +267,31 @@ export class AlertService {
     const { clock, log } = this.#options;
     const { acks, failures, silences } = this;
     const stores = { acks, failures, silences, records: this.#records, topics: this.#topics };
-    return { clock, log, ...own, ...stores, ...UNCONNECTED_CONTEXT, formers: new Map() };
+    const service = this;
+    return {
+      clock,
+      log,
+      ...own,
+      ...stores,
+      formers: new Map(),
+      routing: NO_ROUTES,
+      latestPoint: (task, topic, id) => this.#links.tasks().latestPoint(task, topic, id),
+      get ownership() {
+        return service.#ownership;
+      },
+      get others() {
+        return service.#links.others;
+      },
+      get inhibition() {
+        return service.#links.tasks().inhibition;
+      },
+      get confirmation() {
+        return service.#links.tasks().confirmation;
+      },
+      get importedLog() {
+        return service.#links.tasks().importedLog();
+      },
+    };
   }
 
   #openPeople(): PeopleHandlers {
@@ -309,7 +317,7 @@ export class AlertService {
       processor,
       pages: this.#pages,
       background: [this.#aggregated, this.#recovered, this.people, this.#messageUpdates],
-      ended: (task, id) => this.#engine?.forgetAlert(task, id),
+      ended: (task, id) => this.#links.tasks().forgetAlert(task, id),
     });
   }
 
@@ -346,32 +354,27 @@ export class AlertService {
     return this.#context.routing.turns?.unsent;
   }
 
-  setImportedLog(log: ImportedLog): void {
-    this.#context.importedLog = log;
-  }
-
-  connectEngine(engine: EnginePort): void {
-    this.#context.inhibition = engine.inhibition;
-    this.#context.latestPoint = engine.latestPoint;
-    this.#engine = engine;
-  }
-
-  setConfirmation(confirmation: Confirmation): void {
-    this.#context.confirmation = confirmation;
-  }
-
-  connectPeers(others: OtherOwners): void {
-    this.#context.others = others;
-  }
-
   get reachability(): Reachability {
     return this.#context.registry.reachability;
   }
 
-  /** Connects `Ownership`, and passes it the events that were buffered until now. */
-  setOwnership(ownership: Ownership): void {
+  /** Call it once, before the routes open. Events are still buffered until `open`. */
+  connect(links: DeliveryLinks): void {
+    this.#links = links;
+    const { directory } = links;
+    if (directory === undefined) return;
+    const follow = (): void =>
+      this.acks.setAvailability((who, sinceMs) => directory.availableUntil(who, sinceMs));
+    follow();
+    directory.onChange(follow);
+    this.handlers.onCall.setDirectory(directory);
+    this.people.setDirectory(directory);
+  }
+
+  /** Starts to use the ownership, and passes it the events that were buffered until now. */
+  open(): void {
+    const { ownership } = this.#links;
     this.#ownership = ownership;
-    this.#context.ownership = ownership;
     for (const record of this.#records.allRecords()) this.#records.sync(record);
     const early = this.#early;
     this.#early = [];
@@ -419,17 +422,6 @@ export class AlertService {
   /** Restores an alert's trace from its history after a restart. `events` are oldest first. */
   recall(topic: string, id: string, events: readonly HistoryEvent[]): void {
     this.#context.trace.recall(topic, id, events, this.#options.services.server.serverId);
-  }
-
-  /** The rotas, for handlers that ask who is on call. */
-  setDirectory(directory: Directory): void {
-    this.#directory = directory;
-    const follow = (): void =>
-      this.acks.setAvailability((who, sinceMs) => directory.availableUntil(who, sinceMs));
-    follow();
-    directory.onChange(follow);
-    this.handlers.onCall.setDirectory(directory);
-    this.people.setDirectory(directory);
   }
 
   /** The handlers to which the topic's alerts can be reassigned, including the rotas of all routes. */

@@ -1,11 +1,11 @@
-/** The topics as alert nodes see them. It implements the engine's `AlertPort`. */
+/** The topics as alert nodes see them. It implements the engine's `TopicPort`. */
 
 import { type EventState, type RaisedEvent, stateOf } from "#alert/events/event.ts";
 import { incidentAfter, isLater } from "#alert/events/incident.ts";
 import type { Revision } from "#alert/events/revision.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
-import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
+import type { EventPublisher } from "#alert/ports.ts";
 import { topicEventKey, topicEvents } from "#alert/tables/topic-events.ts";
 import { shownState } from "#alert/topics/shown-state.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
@@ -18,6 +18,7 @@ import type { HandlerManager } from "../handlers/handler-manager.ts";
 import type { DeletedAlerts } from "../reconcile/deleted-alerts.ts";
 import type { LogMaintenance } from "../reconcile/log-maintenance.ts";
 import type { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
+import type { DeliveryLinks } from "./links.ts";
 
 interface NodeTopicsDeps {
   readonly components: DeliveryComponents;
@@ -27,12 +28,12 @@ interface NodeTopicsDeps {
   readonly handlers: HandlerManager;
   readonly history: HistoryRecorder | undefined;
   readonly publish: EventPublisher["publish"];
+  readonly suppressed: DeliveryLinks["suppressed"];
   settled(): Promise<void>;
 }
 
 export class NodeTopics implements EventPublisher {
-  /** See `AlertPort`. The daily summary sets it. */
-  suppressed: (event: RaisedEvent, source: InhibitingAlert) => void = () => {};
+  readonly suppressed: DeliveryLinks["suppressed"];
   readonly publish: EventPublisher["publish"];
   readonly settled: () => Promise<void>;
   readonly #context: DeliveryContext;
@@ -42,6 +43,7 @@ export class NodeTopics implements EventPublisher {
     this.#context = context;
     this.#deps = deps;
     this.publish = deps.publish;
+    this.suppressed = deps.suppressed;
     this.settled = deps.settled;
   }
 

@@ -1,7 +1,8 @@
-/** Stand-ins for what is connected late in the startup, while handlers are attached but nothing is sent yet. */
+/** Null implementations, for offline runs and for the part of the startup in which nothing is sent yet. */
 
 import type { Ownership } from "#ownership/contract.ts";
-import type { DeliveryContext } from "../context.ts";
+import type { Routing } from "../context.ts";
+import type { DeliveryLinks, TaskLinks } from "./links.ts";
 
 export const UNCONNECTED: Ownership = {
   publish() {},
@@ -37,26 +38,39 @@ export const UNCONNECTED: Ownership = {
   holds: () => false,
 };
 
-export const UNCONNECTED_CONTEXT = {
+export const NO_TASKS: TaskLinks = {
+  inhibition: { inhibits: () => false, version: 0 },
+  confirmation: { isUnconfirmed: () => false, version: () => 0 },
+  latestPoint: () => undefined,
+  importedLog: () => undefined,
+  forgetAlert() {},
+  forgetRestoredAlert() {},
+  orphanReason: () => "",
+};
+
+export const NO_LINKS: DeliveryLinks = {
   ownership: UNCONNECTED,
   others: {
     refresh: async () => {},
     hasLegacyOwner: () => false,
     omitSilentRecoveries: () => true,
   },
-  inhibition: { inhibits: () => false, version: 0 },
-  confirmation: { isUnconfirmed: () => false, version: () => 0 },
-  routing: {
-    hasRoutes: false,
-    isRouted: () => false,
-    attachRotas() {},
-    attachHandler() {},
-    replacesGlobals: () => false,
-    routeOf: () => undefined,
-    routesOf: () => [],
-    emptyReceiversOf: () => [],
-    inhibitorOf: () => undefined,
-    inhibitionVersion: 0,
-    mutingIntervals: () => [],
-  },
-} satisfies Partial<DeliveryContext>;
+  directory: undefined,
+  canConnect: async () => true,
+  suppressed() {},
+  tasks: () => NO_TASKS,
+};
+
+export const NO_ROUTES: Routing = {
+  hasRoutes: false,
+  isRouted: () => false,
+  attachRotas() {},
+  attachHandler() {},
+  replacesGlobals: () => false,
+  routeOf: () => undefined,
+  routesOf: () => [],
+  emptyReceiversOf: () => [],
+  inhibitorOf: () => undefined,
+  inhibitionVersion: 0,
+  mutingIntervals: () => [],
+};

@@ -397,7 +397,7 @@ export class AlertEvents {
     const tags = withTeamLabel(this.rule?.labelsOf(own, undefined) ?? own, task.team);
     const texts = { message: "", details: "", duration: 0, time: services.clock.now() };
     const state = { ...texts, id: known.id, level: CRITICAL, name, tags, task: task.id };
-    services.alerts.suppressed?.(eventOf(this.#topics.shown, state), source);
+    services.alerts.suppressed(eventOf(this.#topics.shown, state), source);
   }
 
   /** Counts and publishes the event, and returns its message. */
@@ -432,7 +432,7 @@ export class AlertEvents {
       });
       work.charge(EVENT_STEPS);
       work.unlimited(() => {
-        if (this.#context.services.alerts.hold?.(propose) === true) known.heldEvents++;
+        if (this.#context.services.alerts.hold(propose)) known.heldEvents++;
         else this.#topics.publish(placed, migration);
       });
       // A replay sends nothing, but the previous owner may not have sent this event either.

@@ -41,7 +41,7 @@ export class AlertTopics {
     this.#noRecoveries = options.noRecoveries;
     context.onStop(() => {
       if (hasHandlers || !alerts.isBlank(this.#ownName)) alerts.closeInline(this.#ownName);
-      alerts.taskStopped?.(task.id);
+      alerts.taskStopped(task.id);
     });
     // Handlers from an earlier script may still have to send recoveries.
     if (!hasHandlers && alerts.isBlank(this.#ownName)) return;
@@ -61,7 +61,7 @@ export class AlertTopics {
   takeRecoveries(formerTopics: readonly string[] = []): boolean {
     if (!this.#noRecoveries) return true;
     return [this.#named, ...formerTopics].some(
-      (topic) => topic !== "" && this.#alerts.takesSilentRecoveries?.(topic),
+      (topic) => topic !== "" && this.#alerts.takesSilentRecoveries(topic),
     );
   }
 
@@ -86,7 +86,7 @@ export class AlertTopics {
 
   /** True if this task has a firing alert in the topic. */
   hasOpen(topic: string): boolean {
-    const open = topic === "" ? [] : (this.#alerts.statesOf?.(topic, INFO) ?? []);
+    const open = topic === "" ? [] : this.#alerts.statesOf(topic, INFO);
     return open.some((state) => this.#isOpen(state));
   }
 
@@ -99,9 +99,9 @@ export class AlertTopics {
    * current one.
    */
   takeFrom(topic: string): () => void {
-    const put = this.#alerts.takeInline?.(topic);
+    const put = this.#alerts.takeInline(topic);
     return () => {
-      put?.(this.#ownName);
+      put(this.#ownName);
       // Handlers that the edit removed still have to send recoveries.
       if (this.#own === "") this.#alerts.openInline(this.#ownName, [], this.#named);
     };
@@ -117,7 +117,7 @@ export class AlertTopics {
   /** Adopts the alerts that the task raised under its previous ID. */
   adoptAll(previousId: string, topics: readonly string[]): void {
     for (const topic of topics.filter((one) => one !== "")) {
-      for (const state of this.#alerts.statesOf?.(topic, INFO) ?? []) {
+      for (const state of this.#alerts.statesOf(topic, INFO)) {
         if (state.task === previousId) this.#alerts.remember(topic, { ...state, task: this.#task });
       }
     }
@@ -148,7 +148,7 @@ export class AlertTopics {
   }
 
   isStateLost(id: string): boolean {
-    return this.names.some((topic) => this.#alerts.isStateLost?.(topic, id));
+    return this.names.some((topic) => this.#alerts.isStateLost(topic, id));
   }
 
   /** The topic whose level the node follows. Its own handlers may not be shared with any member. */
@@ -183,7 +183,7 @@ export class AlertTopics {
     topic: string,
   ): EventState | undefined {
     const state = this.#alerts.lastState(topic, id);
-    return state ?? (level === OK ? this.#alerts.deletedState?.(topic, id) : undefined);
+    return state ?? (level === OK ? this.#alerts.deletedState(topic, id) : undefined);
   }
 
   /** True if a topic has the alert at this level, with other annotations. */
@@ -195,14 +195,14 @@ export class AlertTopics {
   }
 
   revise(revision: Revision): void {
-    for (const topic of this.names) if (topic !== "") this.#alerts.revise?.(topic, revision);
+    for (const topic of this.names) if (topic !== "") this.#alerts.revise(topic, revision);
   }
 
   /** Records an inhibited event in both topics. */
   inhibited(event: Pick<RaisedEvent, "id" | "time" | "level" | "category">): void {
     for (const topic of [this.#own, this.#named]) {
       const twin = topic === this.#own ? this.#twin : {};
-      if (topic !== "") this.#alerts.inhibited?.({ ...event, topic, ...twin });
+      if (topic !== "") this.#alerts.inhibited({ ...event, topic, ...twin });
     }
   }
 
@@ -241,13 +241,13 @@ export class AlertTopics {
    */
   open(): { readonly own: readonly EventState[]; readonly named: readonly EventState[] } {
     const openIn = (topic: string): readonly EventState[] =>
-      topic === "" ? [] : (this.#alerts.statesOf?.(topic, INFO) ?? []);
+      topic === "" ? [] : this.#alerts.statesOf(topic, INFO);
     return { own: openIn(this.#own), named: openIn(this.#named) };
   }
 
   /** All alerts in the inline topic, or else in the named topic, including resolved ones. */
   states(): readonly EventState[] {
-    return this.isEmpty ? [] : (this.#alerts.statesOf?.(this.#own || this.#named, OK) ?? []);
+    return this.isEmpty ? [] : this.#alerts.statesOf(this.#own || this.#named, OK);
   }
 
   /** True if the same task on another member has changed the level since this member's event. */

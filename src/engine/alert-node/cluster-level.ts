@@ -150,7 +150,7 @@ export class ClusterLevel implements ReplicatedAlerts {
   #isYetToCome(cause: Time, series: Series, at: Time): boolean {
     if (isLater(at, cause)) return false;
     const { services, task } = this.#deps.context;
-    const setBackMs = services.alerts.setBackFrom?.(task.id, series) ?? Number.NEGATIVE_INFINITY;
+    const setBackMs = services.alerts.setBackFrom(task.id, series) ?? Number.NEGATIVE_INFINITY;
     return setBackMs <= at.ms || cause.ms < setBackMs;
   }
 

@@ -29,6 +29,7 @@ import type { PeriodCursor } from "../missed-periods/period-cursor.ts";
 import type { Span } from "../missed-periods/period-marks.ts";
 import type { ShownLevels } from "../missed-periods/shown-levels.ts";
 import type { NodeContext } from "../node.ts";
+import { NULL_ALERTS } from "../null-alerts.ts";
 import type { AlertPort } from "../ports.ts";
 
 type Scope = "cluster" | "local";
@@ -98,7 +99,7 @@ export class PastEvents {
     const { alerts } = this.#context.services;
     return this.#alerts
       .values()
-      .some(({ episodes: [first] }) => first !== undefined && alerts.isHolding?.(first.firing[0]));
+      .some(({ episodes: [first] }) => first !== undefined && alerts.isHolding(first.firing[0]));
   }
 
   publish(): void {
@@ -149,8 +150,7 @@ export class PastEvents {
     if (last === undefined) return [];
     // With `.noRecoveries()`, a topic may keep the level of an incident that is long over.
     const recovers =
-      recoverable ||
-      this.#context.services.alerts.takesSilentRecoveries?.(shownIn ?? topic) === true;
+      recoverable || this.#context.services.alerts.takesSilentRecoveries(shownIn ?? topic);
     const present = recovers && state !== undefined && state.level !== OK ? state : undefined;
     const level = present?.level ?? OK;
     const ending = present ? presentEvent(topic, present) : recovers && this.#recoveryOf(last);
@@ -320,15 +320,10 @@ function summaryOf(episodes: readonly Episode[]): RaisedEvent {
 /** The topics of a task's copy. They look empty, and pass their events on to `found`. */
 export function recordingPort(real: AlertPort, found: PastEvents | undefined): AlertPort {
   return {
+    ...NULL_ALERTS,
     publish: (event, scope) => found?.add(event, scope),
-    isBlank: () => true,
-    lastState: () => undefined,
     globals: (handlers) => real.globals(handlers),
     // Only recoveries tell one episode from the next.
     takesSilentRecoveries: () => true,
-    openInline() {},
-    closeInline() {},
-    remember() {},
-    settled: () => Promise.resolve(),
   };
 }

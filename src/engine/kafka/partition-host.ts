@@ -49,7 +49,7 @@ export class PartitionHost {
         deleteGroups(task, (group) => group.part === part && !kafka.passOn(group)),
       );
     }
-    this.#services.alerts.partitionLost?.(part);
+    this.#services.alerts.partitionLost(part);
   }
 
   /** No record of the partition may be written until the promise settles. */

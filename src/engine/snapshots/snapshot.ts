@@ -239,7 +239,7 @@ export function restoreSnapshot(
   const remaining = sources.nodes.flatMap(({ parts }) => parts.at(-1)?.alert?.names[2] || []);
   for (const names of plan.removed) {
     const topic = savedText(savedList(names)[2]);
-    if (topic !== "") moves.push(alerts.removeInline?.(topic, remaining));
+    if (topic !== "") moves.push(alerts.removeInline(topic, remaining));
   }
   for (const move of moves) move?.();
   new SnapshotReader(saved, sources, queues).read(plan);

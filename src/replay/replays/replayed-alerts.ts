@@ -5,7 +5,8 @@
 
 import { type EventState, type RaisedEvent, stateOf } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import type { AlertPort } from "#engine/ports.ts";
+import { NULL_ALERTS } from "#engine/null-alerts.ts";
+import type { TopicPort } from "#engine/ports.ts";
 
 interface Raised {
   /** The latest state that the replay raised. */
@@ -14,22 +15,39 @@ interface Raised {
   readonly before: EventState | undefined;
 }
 
-export class ReplayedAlerts implements AlertPort {
+export class ReplayedAlerts {
   /** The inline topics that the replay has opened. */
   readonly inlineTopics = new Set<string>();
-  readonly #alerts: AlertPort;
+  readonly port: TopicPort = {
+    ...NULL_ALERTS,
+    publish: (event, scope, behind) => this.#publish(event, scope, behind),
+    isBlank: (topic) => !this.#raised.has(topic),
+    lastState: (topic, id) => this.#raised.get(topic)?.get(id)?.state,
+    remember: (topic, state) =>
+      this.#know(topic, { state, before: this.#raised.get(topic)?.get(state.id)?.before }),
+    inhibited: (event) => this.#alerts.inhibited(event),
+    openInline: (topic, handlers, named) => {
+      this.inlineTopics.add(topic);
+      this.#alerts.openInline(topic, handlers, named);
+    },
+    globals: (handlers) => this.#alerts.globals(handlers),
+    // The handlers outlive the task, until `closeHandlers`. See `replay-drains.ts`.
+    closeInline() {},
+    settled: () => this.#alerts.settled(),
+  };
+  readonly #alerts: TopicPort;
   readonly #replay: string;
   readonly #isDisabled: (task: string) => boolean;
   /** By topic and event ID. */
   readonly #raised = new Map<string, Map<string, Raised>>();
 
-  constructor(alerts: AlertPort, replay: string, isDisabled: (task: string) => boolean) {
+  constructor(alerts: TopicPort, replay: string, isDisabled: (task: string) => boolean) {
     this.#alerts = alerts;
     this.#replay = replay;
     this.#isDisabled = isDisabled;
   }
 
-  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
+  #publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
     const { topic, id, level } = event;
     const known = this.#raised.get(topic)?.get(id);
     const before = known === undefined ? this.#openBefore(topic, id) : known.before;
@@ -37,40 +55,8 @@ export class ReplayedAlerts implements AlertPort {
     if (level !== OK || before === undefined) this.#alerts.publish(event, scope, behind);
   }
 
-  isBlank(topic: string): boolean {
-    return !this.#raised.has(topic);
-  }
-
-  lastState(topic: string, id: string): EventState | undefined {
-    return this.#raised.get(topic)?.get(id)?.state;
-  }
-
-  remember(topic: string, state: EventState): void {
-    this.#know(topic, { state, before: this.#raised.get(topic)?.get(state.id)?.before });
-  }
-
-  inhibited(event: Parameters<NonNullable<AlertPort["inhibited"]>>[0]): void {
-    this.#alerts.inhibited?.(event);
-  }
-
-  openInline(...opened: Parameters<AlertPort["openInline"]>): void {
-    this.inlineTopics.add(opened[0]);
-    this.#alerts.openInline(...opened);
-  }
-
-  globals(...handlers: Parameters<AlertPort["globals"]>): ReturnType<AlertPort["globals"]> {
-    return this.#alerts.globals(...handlers);
-  }
-
-  /** The handlers outlive the task, until `closeHandlers`. See `replay-drains.ts`. */
-  closeInline(): void {}
-
   closeHandlers(): void {
     for (const topic of this.inlineTopics) this.#alerts.closeInline(topic);
-  }
-
-  settled(): Promise<void> {
-    return this.#alerts.settled();
   }
 
   /** Called when the replay is over. Alerts that only the replay raised stay as they are. */

@@ -11,11 +11,11 @@ import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { AlertService } from "#delivery/service/alert-service.ts";
-import { UNCONNECTED } from "#delivery/service/unconnected.ts";
+import { NO_LINKS, UNCONNECTED } from "#delivery/service/unconnected.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { SideloadSource } from "#engine/io-ports.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";
-import type { EngineServices } from "#engine/ports.ts";
+import type { HostServices } from "#engine/ports.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
@@ -105,8 +105,9 @@ export class OfflineEngine {
       random,
       log,
     });
-    this.alerts.setOwnership(this.#ownership());
-    const services: EngineServices = {
+    this.alerts.connect({ ...NO_LINKS, ownership: this.#ownership() });
+    this.alerts.open();
+    const services: HostServices = {
       ...this.outside,
       sideloads: options.sideloads ?? this.outside.sideloads,
       clock,

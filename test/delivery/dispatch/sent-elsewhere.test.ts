@@ -1,14 +1,22 @@
 /** A handler whose last attempt failed here is well again when other members have sent, or send for its topic from now on. */
 
 import { expect, test } from "bun:test";
-import { bench, event, FakeKind, LocalOwnership, quiet, spec } from "../../alert/support.ts";
+import {
+  bench,
+  connect,
+  event,
+  FakeKind,
+  LocalOwnership,
+  quiet,
+  spec,
+} from "../../alert/support.ts";
 
 async function refused() {
   const fake = new FakeKind();
   const { service } = bench([fake.kind()]);
   const ownership = Object.assign(new LocalOwnership(service), { isOwner: () => isOwner });
   let isOwner = true;
-  service.setOwnership(ownership);
+  connect(service, { ownership });
   service.handlers.set(spec());
   fake.answer = async () => ({ kind: "rejected", error: "no_team" });
   service.publish(event(), "cluster");

@@ -7,11 +7,12 @@ import { asResend } from "#alert/events/event-kinds.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { UNCONNECTED_CONTEXT } from "#delivery/service/unconnected.ts";
+import { NO_TASKS } from "#delivery/service/unconnected.ts";
 import type { VirtualClock } from "#lib/clock.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import {
   bench,
+  connect,
   event,
   FakeKind,
   MemoryDatabase,
@@ -308,7 +309,7 @@ describe("a handler with `repeat`", () => {
       const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
       let why = "";
       const orphanReason = (topic, { id }) => (why === "" ? "" : `${why} of ${topic}/${id}`);
-      service.connectEngine({ inhibition: UNCONNECTED_CONTEXT.inhibition, orphanReason });
+      connect(service, { tasks: () => ({ ...NO_TASKS, orphanReason }) });
       await raise(CRITICAL);
       await pass(11 * MINUTE);
       why = "task cpu is gone";

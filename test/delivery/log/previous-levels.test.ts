@@ -2,12 +2,22 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { bench, event, FakeKind, LocalOwnership, quiet, spec } from "../../alert/support.ts";
+import {
+  bench,
+  connect,
+  event,
+  FakeKind,
+  LocalOwnership,
+  quiet,
+  spec,
+} from "../../alert/support.ts";
 
 /** Returns a function that tells whether an event with this predecessor is a change. */
 function owner() {
   const { service } = bench([new FakeKind().kind()]);
-  service.setOwnership(Object.assign(new LocalOwnership(service), { isShared: () => true }));
+  connect(service, {
+    ownership: Object.assign(new LocalOwnership(service), { isShared: () => true }),
+  });
   service.handlers.set(spec({ match: "changed() == TRUE" }));
   const at = ([level, ms]) => ({ level, time: { ms, ns: 0 } });
   return (position, before) => {
@@ -38,7 +48,7 @@ test("an alert that returns to critical is sent again, even if `match` filtered 
   const { service } = bench([fake.kind()]);
   const sent = { level: CRITICAL, time: { ms: 10, ns: 0 } };
   const ownership = { isShared: () => true, lastSent: () => sent };
-  service.setOwnership(Object.assign(new LocalOwnership(service), ownership));
+  connect(service, { ownership: Object.assign(new LocalOwnership(service), ownership) });
   service.handlers.set(spec({ match: "changed() == TRUE AND level() == CRITICAL" }));
   for (const ms of [5, 20]) {
     service.sink.accept(event({ level: WARNING, time: { ms, ns: 0 } }), "data time", true);
@@ -53,7 +63,7 @@ test("an alert that returns to critical is sent again, even if `match` filtered 
 test("a recovery counts as a level change if the notification log shows the alert as firing", () => {
   const { service } = bench([new FakeKind().kind()]);
   const lastSent = () => ({ level: CRITICAL, time: { ms: 10, ns: 0 } });
-  service.setOwnership(Object.assign(new LocalOwnership(service), { lastSent }));
+  connect(service, { ownership: Object.assign(new LocalOwnership(service), { lastSent }) });
   service.handlers.set(spec({ match: "changed() == TRUE" }));
   const recovery = event({ level: OK, time: { ms: 20, ns: 0 } });
   expect(service.sink.accept(recovery, "data time", true)).toEqual(["h1"]);

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
-import { bench, event, FakeKind, quiet, spec } from "../../alert/support.ts";
+import { bench, connect, event, FakeKind, quiet, spec } from "../../alert/support.ts";
 import { begin, person } from "../../oncall/people-on-call.ts";
 
 test("the acknowledgement URL identifies the person notified", async () => {
@@ -15,14 +15,16 @@ test("the acknowledgement URL identifies the person notified", async () => {
       return "";
     },
   });
-  made.service.setDirectory({
-    people: () => [person("anna", 0)],
-    has: () => true,
-    duty: () => ({ line: ["anna"], since: 0, until: Number.POSITIVE_INFINITY }),
-    channels: () => [],
-    dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
-    availableUntil: () => Number.POSITIVE_INFINITY,
-    onChange() {},
+  connect(made.service, {
+    directory: {
+      people: () => [person("anna", 0)],
+      has: () => true,
+      duty: () => ({ line: ["anna"], since: 0, until: Number.POSITIVE_INFINITY }),
+      channels: () => [],
+      dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
+      availableUntil: () => Number.POSITIVE_INFINITY,
+      onChange() {},
+    },
   });
   made.service.handlers.set(spec({ id: "night", kind: "oncall", options: { rota: "storage" } }));
   made.service.handlers.set(spec({ id: "channel" }));

@@ -17,8 +17,8 @@ async function watched(urls, down = [], rows = new Map(), isIsolated = false) {
     stored: () => [...rows],
     add: ({ key, value }) => (value ? rows.set(key, value) : rows.delete(key)),
   };
-  const reachability = new Reachability(clock, buffer, () => urls);
-  reachability.canConnect = async (url) => !down.includes(url);
+  const canConnect = async (url) => !down.includes(url);
+  const reachability = new Reachability(clock, buffer, () => urls, canConnect);
   const tick = async (isIsolated, ms = 1_000) => {
     clock.advance(ms);
     reachability.watch(isIsolated);

@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from "bun:test";
 import { NO_INTEGRATIONS } from "#alert/traces/trace-reasons.ts";
-import { UNCONNECTED_CONTEXT } from "#delivery/service/unconnected.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { sized } from "#test/support/full.ts";
 import { repeats } from "#test/support/tier.ts";
@@ -351,8 +350,9 @@ test("a recovery waits for a receiver that is down, even while thousands of othe
 
 test("a group's recovery is held back while one of its owners still runs release 1.1.0", () => {
   const site = new RoutedCluster(1, file());
-  const others = { ...UNCONNECTED_CONTEXT.others, hasLegacyOwner: () => site.nowMs < 30_000 };
-  site.call(async ({ alerts }) => alerts.connectPeers(others));
+  site.call(async ({ cluster }) => {
+    cluster.links.others.hasLegacyOwner = () => site.nowMs < 30_000;
+  });
   site.fire(a);
   site.at(20).resolve(a);
   expect(site.at(100).lines()).toEqual(["40 team -a"]);

@@ -12,6 +12,7 @@ import { setLocalZone, UTC } from "#lib/zones/time-zone.ts";
 import {
   bench,
   call,
+  connect,
   event,
   FakeKind,
   LocalOwnership,
@@ -307,7 +308,7 @@ describe("delivery", () => {
     });
     for (let i = 0; i <= EARLY_EVENTS_MAX; i++) service.publish(event({ id: `e${i}` }), "cluster");
     const ownership = new LocalOwnership(donor);
-    service.setOwnership(ownership);
+    connect(service, { ownership });
     expect(ownership.published.length).toBe(EARLY_EVENTS_MAX);
     expect(ownership.published[0]?.event.id).toBe("e1");
     expect(service.reports.earlyEventsDropped()).toBe(1);

@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { eventOf } from "#alert/events/event.ts";
 import { PastEvents, recordingPort } from "#engine/alert-node/past-events.ts";
 import { ShownLevels } from "#engine/missed-periods/shown-levels.ts";
+import { NULL_ALERTS } from "#engine/null-alerts.ts";
 import fc from "#test/support/fc.ts";
 
 const LEVELS = "-IWC";
@@ -39,7 +40,7 @@ function catchUp(
     definition: { name: "query" },
     isReplicated: () => isReplicated,
     services: {
-      alerts: { lastState: () => state, publish, ...alerts },
+      alerts: { ...NULL_ALERTS, lastState: () => state, publish, ...alerts },
       clock: { now: () => at(now) },
       server: { serverId: "self" },
       periods,
@@ -245,8 +246,8 @@ test.each([
 });
 
 test.each([
-  [undefined, firing("C", 50), "programs WW, people W"],
-  [undefined, resolved(50, 200), "programs WW, people W"],
+  [NULL_ALERTS.takesSilentRecoveries, firing("C", 50), "programs WW, people W"],
+  [NULL_ALERTS.takesSilentRecoveries, resolved(50, 200), "programs WW, people W"],
   [() => false, undefined, "programs WW, people W"],
   [(topic) => topic === "topic", undefined, "programs W-W-, people W-"],
 ])(

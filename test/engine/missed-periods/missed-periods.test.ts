@@ -5,6 +5,7 @@ import { eventOf } from "#alert/events/event.ts";
 import { CATCH_UP_EVENTS_MAX } from "#engine/limits.ts";
 import { MissedPeriods } from "#engine/missed-periods/missed-periods.ts";
 import { ShownLevels } from "#engine/missed-periods/shown-levels.ts";
+import { NULL_ALERTS } from "#engine/null-alerts.ts";
 import { queryNode } from "./query-node.ts";
 
 const HOUR_MS = 3_600_000;
@@ -31,7 +32,7 @@ function start(respond = () => "read", { nowMs = 60_000, widthMs, repair } = {})
     reportError: mock(),
     countSkipped: mock(),
   };
-  context.services.alerts = { lastState() {}, publish: rule.publish };
+  context.services.alerts = { ...NULL_ALERTS, publish: rule.publish };
   function read({ ms }) {
     rule.seconds.push(ms / 1_000);
     rule.found.add(EVENT, "local");

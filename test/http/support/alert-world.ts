@@ -19,7 +19,7 @@ import { MemoryTable } from "#test/alert/shared-table.ts";
 import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
 import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { openHistory } from "../../alert/history/support.ts";
-import { bench, FakeKind } from "../../alert/support.ts";
+import { bench, connect, FakeKind } from "../../alert/support.ts";
 import { type App, createApp } from "./checked-app.ts";
 import { type FakeServices, fakeServices } from "./fake-services.ts";
 import { readsOf } from "./lone-parts.ts";
@@ -116,7 +116,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     uses: () => service.handlers.onCall.uses(),
     escalations: () => service.handlers.onCall.escalations(),
   });
-  service.setDirectory(oncall.directory);
+  connect(service, { directory: oncall.directory });
   service.failures.share(new MemoryTable(deliveryFailures));
   const paging: Paging = {
     raise: async (event) => service.publish(event, "cluster"),

@@ -15,7 +15,7 @@ function replay(open: readonly string[] = [], isDisabled = false) {
   for (const topic of open) live.remember(topic, state);
   const alerts = new ReplayedAlerts(live, "p", () => isDisabled);
   const raise = (topic: string, level: typeof OK | typeof CRITICAL) =>
-    alerts.publish(event({ topic, id: "x", level }), "local");
+    alerts.port.publish(event({ topic, id: "x", level }), "local");
   const told = () => live.events.map(({ topic, level }) => `${topic} ${level}`);
   return { alerts, live, raise, told };
 }
@@ -24,7 +24,7 @@ test("a replay produces the events in its data and no recovery at its end", () =
   const { alerts, raise, told } = replay();
   for (const level of [CRITICAL, OK, CRITICAL] as const) raise("t", level);
   raise(OWN, CRITICAL);
-  alerts.closeInline(OWN);
+  alerts.port.closeInline(OWN);
   alerts.restoreLiveAlerts();
   expect(told()).toEqual(["t 3", "t 0", "t 3", `${OWN} 3`]);
 });
@@ -38,13 +38,13 @@ test("an alert that an earlier replay of a disabled task left does not suppress 
 
 test("a live alert keeps firing regardless of the replay", () => {
   const { alerts, live, raise, told } = replay(["t", "main:cpu:alert2"]);
-  expect(alerts.lastState("t", "x")).toBeUndefined();
+  expect(alerts.port.lastState("t", "x")).toBeUndefined();
   for (const topic of ["t", OWN]) {
     raise(topic, CRITICAL);
     raise(topic, OK);
     raise(topic, CRITICAL);
   }
-  alerts.closeInline(OWN);
+  alerts.port.closeInline(OWN);
   alerts.restoreLiveAlerts();
   expect(told()).toEqual(["t 3", "t 3", `${OWN} 3`, `${OWN} 3`]);
   expect(live.lastState("t", "x")?.message).toBe("live");

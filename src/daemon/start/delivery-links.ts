@@ -1,0 +1,57 @@
+/** Everything that delivery may ask of the features that open after it. */
+
+import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
+import type { DeliveryLinks, TaskLinks } from "#delivery/service/links.ts";
+import { type Member, unsupported } from "../member.ts";
+import type { Alerting } from "./alerting.ts";
+import type { Delivery } from "./delivery.ts";
+import type { Engine } from "./engine.ts";
+import type { Placement } from "./task-placement.ts";
+import type { Tasks } from "./tasks.ts";
+
+export function deliveryLinks(
+  member: Member,
+  { suppressionListeners }: Alerting,
+  { ownership, topicSync }: Delivery,
+  given: Pick<DeliveryLinks, "canConnect" | "directory" | "tasks">,
+): DeliveryLinks {
+  return {
+    ...given,
+    ownership,
+    others: {
+      knownUntil: () => topicSync.knownUntil(),
+      refresh: () => topicSync.refresh(),
+      omitSilentRecoveries: () => unsupported(member, ["silent recoveries"]) === undefined,
+      hasLegacyOwner(topic) {
+        const { acting, home } = ownership.owners(topic);
+        const owners = member.membership
+          .view()
+          .members.filter(({ id }) => acting.includes(id) && home.includes(id));
+        return missingCapabilityError(owners, () => ["turns of route groups"]) !== undefined;
+      },
+    },
+    suppressed(event, source) {
+      for (const listener of suppressionListeners) listener(event, source);
+    },
+  };
+}
+
+export function taskLinks(
+  { engine, outside }: Engine,
+  { isUnconfirmed, orphans, receivedAlerts }: Tasks,
+  { runners }: Placement,
+): TaskLinks {
+  return {
+    confirmation: {
+      isUnconfirmed: (topic, state) =>
+        state.task ? isUnconfirmed(state.task) : receivedAlerts.isUnconfirmed({ topic, state }),
+      version: () => receivedAlerts.version + outside.runner.version + runners.version,
+    },
+    inhibition: engine.inhibitors,
+    latestPoint: (task, topic, id) => engine.rules.latestPoint(task, topic, id),
+    importedLog: () => receivedAlerts.importedLog,
+    forgetAlert: (task, id) => engine.forgetAlert(task, id),
+    forgetRestoredAlert: (task, id) => engine.forgetRestoredAlert(task, id),
+    orphanReason: (topic, state) => orphans.why({ topic, state }),
+  };
+}
