@@ -4,6 +4,7 @@
  */
 
 import type { EventState, RaisedEvent } from "#alert/events/event.ts";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId } from "#cluster/ports.ts";
@@ -346,7 +347,7 @@ export class Agreement implements TaskObserver {
   #followMembership(): void {
     const { clock, engine, membership } = this.#deps;
     const { clusterId, members } = membership.view();
-    const allHave = (capability: string): boolean =>
+    const allHave = (capability: Capability): boolean =>
       members.every((one) => isAway(one.status) || !firstMissingCapability(one, [capability]));
     this.senders.lost.tick();
     const { expectsReturns } = this.senders.lost;

@@ -104,6 +104,8 @@ const rota = {
     "announce: {kind: slack, options: {channel: ops}}",
   ),
 };
+/** The compiler and `test/conformance/rota-fields.test.ts` ask for a new field wherever it belongs. */
+export type RotaField = keyof typeof rota;
 const ROTA = "{id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
 const nobody = boolean(
   "Set this to true, instead of setting `who`, to have nobody on call during the swap.",

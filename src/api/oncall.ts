@@ -1,7 +1,7 @@
 /** People, rotas, shifts and swaps. */
 
 import type { Static } from "@sinclair/typebox";
-import { PersonBody, RotaBody, RotaDraft } from "./definition-shapes.ts";
+import { PersonBody, RotaBody, RotaDraft, type RotaField } from "./definition-shapes.ts";
 import { type Endpoints, query } from "./endpoint.ts";
 import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import { Level, list, maybe, named, nullable, object, optional, options } from "./schema.ts";
@@ -71,7 +71,7 @@ export const Rota = named("Rota", {
       options: optional(options()),
     }),
   ),
-});
+} satisfies Record<RotaField, unknown>);
 export type Rota = Static<typeof Rota>;
 
 export const ExportedRota = named("ExportedRota", {

@@ -6,6 +6,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import type { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
@@ -81,7 +82,7 @@ export class Owners {
   }
 
   /** Names a member whose release lacks the capability, if there is one. */
-  missing(capability: string): string | undefined {
+  missing(capability: Capability): string | undefined {
     return missingCapabilityError(this.#deps.membership.view().members, () => [capability]);
   }
 

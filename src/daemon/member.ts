@@ -1,5 +1,6 @@
 /** What a feature opens itself from, and where it registers what others need to know about it. */
 
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import {
   firstMissingCapability,
   missingCapabilityError,
@@ -105,7 +106,7 @@ export class Registry {
 }
 
 /** True if all live members have the capability. */
-export function isKnownToAll({ membership }: Member, capability: string): boolean {
+export function isKnownToAll({ membership }: Member, capability: Capability): boolean {
   const alive = membership.view().members.filter(({ status }) => status === "alive");
   return missingCapabilityError(alive, () => [capability]) === undefined;
 }
@@ -113,8 +114,8 @@ export function isKnownToAll({ membership }: Member, capability: string): boolea
 /** Names a member that lacks a capability. With `among`, only members that have that one count. */
 export function unsupported(
   { membership }: Pick<Member, "membership">,
-  capabilities: readonly string[],
-  among?: string,
+  capabilities: readonly Capability[],
+  among?: Capability,
 ): string | undefined {
   const members = membership
     .view()

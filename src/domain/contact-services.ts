@@ -5,11 +5,12 @@
 
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import type { Read } from "#lib/input/validation.ts";
+import type { ServiceKind } from "./service-names.ts";
 
 export interface ContactService {
   readonly id: string;
   readonly title: string;
-  readonly kind: string;
+  readonly kind: ServiceKind;
   /** The option that holds the address. */
   readonly option: string;
   readonly label: string;
@@ -26,7 +27,7 @@ interface Method {
   readonly options?: Readonly<Record<string, unknown>> | undefined;
 }
 
-const PHONE = { kind: "twilio", label: "Phone number", example: "+12025550123" };
+const PHONE = { kind: "twilio", label: "Phone number", example: "+12025550123" } as const;
 const EMAIL = {
   label: "Email address",
   example: "anna@example.org",

@@ -1,49 +1,93 @@
-/** The names of handler kinds, and the form of handler IDs, for the server and its clients. */
+/** What the server and its clients know about each service, and the form of handler IDs. */
+
+type ServiceFacts = Waking & {
+  readonly name: string;
+  /** Time-off notifications wait for the morning. Defaults to true if the service can wake. */
+  readonly isLoud?: boolean;
+  /** Routes forward acknowledgements to its incidents or alarms. */
+  readonly hasAcks?: true;
+  /** The web UI's word for it as a contact method. Defaults to `name`. */
+  readonly label?: string;
+  /** The position of its button among the contact methods, most intrusive first. */
+  readonly button?: number;
+};
+
+/** `unknown` may forward to a pager, as a webhook does. `ringsOnce` means that it never escalates. */
+type Waking =
+  | { readonly wakes: "no" | "unknown"; readonly ringsOnce?: never }
+  | { readonly wakes: "yes" | "if called"; readonly ringsOnce: boolean };
 
 /** `pagerduty2` precedes `pagerduty`, so that its digit is not read as the position in a script. */
-export const KIND_NAMES: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    alerta: "Alerta",
-    alertmanager: "Alertmanager",
-    bigpanda: "BigPanda",
-    discord: "Discord",
-    exec: "Program",
-    googlechat: "Google Chat",
-    hipchat: "HipChat",
-    jsm: "Jira Service Management",
-    kafka: "Kafka",
-    log: "Log file",
-    mattermost: "Mattermost",
-    mqtt: "MQTT",
-    ntfy: "ntfy",
-    oncall: "On-call rota",
-    opsgenie2: "Opsgenie",
-    opsgenie: "Opsgenie (API v1)",
-    pagerduty2: "PagerDuty",
-    pagerduty: "PagerDuty (API v1)",
-    post: "Webhook",
-    pushover: "Pushover",
-    sensu: "Sensu",
-    sensugo: "Sensu Go",
-    servicenow: "ServiceNow",
-    slack: "Slack",
-    smtp: "Email",
-    snmptrap: "SNMP trap",
-    sns: "Amazon SNS",
-    talk: "Talk",
-    tcp: "TCP",
-    teams: "Microsoft Teams",
-    telegram: "Telegram",
-    twilio: "Twilio",
-    victorops: "VictorOps",
-    webex: "Webex",
-    zenoss: "Zenoss",
-    aggregate: "Aggregate",
-    publish: "Publish to topics",
-  }),
-);
+export const SERVICES = {
+  alerta: { name: "Alerta", wakes: "unknown" },
+  alertmanager: { name: "Alertmanager", wakes: "unknown" },
+  bigpanda: { name: "BigPanda", wakes: "unknown" },
+  discord: { name: "Discord", wakes: "no", button: 7 },
+  exec: { name: "Program", wakes: "unknown" },
+  googlechat: { name: "Google Chat", wakes: "no" },
+  hipchat: { name: "HipChat", wakes: "no" },
+  jsm: { name: "Jira Service Management", wakes: "yes", ringsOnce: false, isLoud: false },
+  kafka: { name: "Kafka", wakes: "unknown" },
+  log: { name: "Log file", wakes: "no" },
+  mattermost: { name: "Mattermost", wakes: "no" },
+  mqtt: { name: "MQTT", wakes: "unknown" },
+  ntfy: { name: "ntfy", wakes: "yes", ringsOnce: true, label: "push", button: 1 },
+  oncall: { name: "On-call rota", wakes: "unknown" },
+  opsgenie2: { name: "Opsgenie", wakes: "yes", ringsOnce: false },
+  opsgenie: { name: "Opsgenie (API v1)", wakes: "yes", ringsOnce: false, hasAcks: true },
+  pagerduty2: { name: "PagerDuty", wakes: "yes", ringsOnce: false, hasAcks: true },
+  pagerduty: { name: "PagerDuty (API v1)", wakes: "yes", ringsOnce: false, hasAcks: true },
+  post: { name: "Webhook", wakes: "unknown" },
+  pushover: {
+    name: "Pushover",
+    wakes: "yes",
+    ringsOnce: true,
+    hasAcks: true,
+    label: "push",
+    button: 2,
+  },
+  sensu: { name: "Sensu", wakes: "unknown" },
+  sensugo: { name: "Sensu Go", wakes: "unknown" },
+  servicenow: { name: "ServiceNow", wakes: "unknown" },
+  slack: { name: "Slack", wakes: "no", button: 5 },
+  smtp: { name: "Email", wakes: "no", label: "email", button: 4 },
+  snmptrap: { name: "SNMP trap", wakes: "unknown" },
+  sns: { name: "Amazon SNS", wakes: "unknown", isLoud: true },
+  talk: { name: "Talk", wakes: "no" },
+  tcp: { name: "TCP", wakes: "unknown" },
+  teams: { name: "Microsoft Teams", wakes: "no", label: "Teams", button: 8 },
+  telegram: { name: "Telegram", wakes: "no", button: 6 },
+  twilio: { name: "Twilio", wakes: "if called", ringsOnce: true, button: 3 },
+  victorops: { name: "VictorOps", wakes: "yes", ringsOnce: false },
+  webex: { name: "Webex", wakes: "no" },
+  zenoss: { name: "Zenoss", wakes: "unknown" },
+  aggregate: { name: "Aggregate", wakes: "unknown" },
+  publish: { name: "Publish to topics", wakes: "unknown" },
+} satisfies Record<string, ServiceFacts>;
 
-export const kindName = (kind: string): string => KIND_NAMES.get(kind) ?? kind;
+export type ServiceKind = keyof typeof SERVICES;
+
+/** The integrations of `alertmanager.yml` whose type is not a key of `SERVICES`. */
+export const OTHER_INTEGRATIONS: Readonly<Record<string, ServiceFacts>> = {
+  email: SERVICES.smtp,
+  incidentio: { name: "incident.io", wakes: "yes", ringsOnce: false },
+  jira: { name: "Jira", wakes: "no" },
+  msteams: SERVICES.teams,
+  msteamsv2: SERVICES.teams,
+  rocketchat: { name: "Rocket.Chat", wakes: "no" },
+  webhook: SERVICES.post,
+  wechat: { name: "WeChat", wakes: "no" },
+};
+
+const FACTS = new Map<string, ServiceFacts>(Object.entries({ ...OTHER_INTEGRATIONS, ...SERVICES }));
+
+/** Takes a handler kind, or the type of an integration. */
+export const factsOf = (kind: string): ServiceFacts | undefined => FACTS.get(kind);
+
+export const isServiceKind = (kind: string): kind is ServiceKind => Object.hasOwn(SERVICES, kind);
+
+export const kindName = (kind: string): string =>
+  isServiceKind(kind) ? SERVICES[kind].name : kind;
 
 /** True for a handler of `alertmanager.yml`, such as `team/slack-0`. No other ID has a slash. */
 export function isOfRoute(handler: string): boolean {

@@ -1,20 +1,13 @@
 /** Decides which services wake a sleeping person, for the server and its clients. */
 
+import { factsOf } from "./service-names.ts";
+
 /** From worst to best. `unknown` is a service that may forward to a pager, such as a webhook. */
 export const WAKES = ["no", "unknown", "yes"] as const;
 export type Wakes = (typeof WAKES)[number];
 
 /** A contact method that is used later than this does not count as waking its person. */
 export const WAKE_WITHIN_MS = 5 * 60_000;
-
-/** Both lists have handler kinds, and the types of integrations in `alertmanager.yml`. */
-const PAGERS: ReadonlySet<string> = new Set(
-  "incidentio jsm ntfy opsgenie opsgenie2 pagerduty pagerduty2 pushover victorops".split(" "),
-);
-const QUIET: ReadonlySet<string> = new Set(
-  `discord email googlechat hipchat jira log mattermost msteams msteamsv2 rocketchat slack smtp talk
-  teams telegram webex wechat`.split(/\s+/),
-);
 
 export interface Service {
   readonly kind: string;
@@ -23,8 +16,14 @@ export interface Service {
 
 /** Whether a text message wakes depends on the phone. */
 export function wakesOf({ kind, options }: Service): Wakes {
-  if (PAGERS.has(kind) || (kind === "twilio" && Object(options).call)) return "yes";
-  return QUIET.has(kind) ? "no" : "unknown";
+  const { wakes = "unknown" } = factsOf(kind) ?? {};
+  if (wakes !== "if called") return wakes;
+  return Object(options).call ? "yes" : "unknown";
+}
+
+/** True for calls, texts, pushes and other pagers. */
+export function isLoud(kind: string): boolean {
+  return factsOf(kind)?.isLoud ?? wakesOf({ kind, options: { call: true } }) === "yes";
 }
 
 export function bestOf(all: readonly Wakes[]): Wakes {

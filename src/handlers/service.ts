@@ -15,6 +15,7 @@ import {
 } from "#alert/handlers/handler.ts";
 import { templateErrors } from "#alert/options/handler-templates.ts";
 import { type Given, type OptionSchema, propertiesOf } from "#alert/options/option-schema.ts";
+import type { ServiceKind } from "#domain/service-names.ts";
 import { textsIn } from "./options/option-template.ts";
 import { sectionElements } from "./options/section-reader.ts";
 import { type HandlerProperty, tickOf } from "./options/tick-options.ts";
@@ -29,6 +30,8 @@ import {
 type Derived = "options" | "section" | "external" | "tick" | "test" | "open";
 
 export interface Service<P extends TProperties> extends Omit<HandlerKind<Given<P>>, Derived> {
+  /** Its entry in `SERVICES` of `domain/service-names.ts`. */
+  readonly kind: ServiceKind;
   /** The options of handlers and the keys of the section, from `alert/options/option-schema.ts`. */
   readonly options: P;
   /** Unknown options are ignored, as upstream does for this service. */

@@ -12,6 +12,7 @@ import { LISTED_ONLY_TAG } from "#alert/events/listed-only.ts";
 import type { Revision } from "#alert/events/revision.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
 import { issueKindOf } from "./checks/registry.ts";
@@ -40,7 +41,7 @@ export interface SelfMonitoringDeps {
   /** True if a route takes the event to somebody, or would but for a silence. */
   isRoutable(event: RaisedEvent): boolean;
   isSet(key: SendKey): boolean;
-  isKnownToAll(capability: string): boolean;
+  isKnownToAll(capability: Capability): boolean;
 }
 
 export class SelfMonitoring implements HealthSource {

@@ -8,6 +8,7 @@ import { handlerCapabilities } from "#alert/handlers/required-capabilities.ts";
 import { CRITICAL, levelName } from "#alert/level.ts";
 import { FIRST_CLEANUP_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
 import { withNames } from "#domain/gap-text.ts";
 import type { EditsAndListing } from "#domain/own-edits.ts";
@@ -26,7 +27,6 @@ import { type CoverageGap, CoverageGapFinder, withRealEnds } from "./coverage-ga
 import type { Escalation, PolicyUse, RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
 import { type AddressEntry, EnteredAddresses } from "./entered-addresses.ts";
-import { isDailyOrWeekly } from "./handoff-rule.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
 import { type PersonalCalendar, PersonalCalendars } from "./ical/personal-calendars.ts";
 import {
@@ -67,7 +67,7 @@ import {
   rotaEdit,
   rotaRevisions,
 } from "./records.ts";
-import { type Rota, readRota } from "./rota.ts";
+import { type Rota, readRota, rotaCapabilities } from "./rota.ts";
 import { type KnownDefinitions, rotaError, startOf } from "./rota-edits.ts";
 import { type ExportedRota, exportedRota, type RotaFile, readRotaFile } from "./rota-files.ts";
 import { NOBODY, type ScheduleRecords } from "./schedule.ts";
@@ -96,7 +96,7 @@ export interface OncallDeps extends OncallTables {
   escalations?(): readonly Escalation[];
   pagedLevels?(): readonly PagedLevel[];
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
-  unsupported(capabilities: readonly string[]): string | undefined;
+  unsupported(capabilities: readonly Capability[]): string | undefined;
 }
 
 export interface OncallProblem {
@@ -199,7 +199,7 @@ export class OncallService {
   }
 
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
-  unsupported(capability: string): string | undefined {
+  unsupported(capability: Capability): string | undefined {
     return this.#deps.unsupported([capability]);
   }
 
@@ -538,7 +538,7 @@ export class OncallService {
   }
 
   #rotaError({ rota, swaps }: RotaFile, known: KnownDefinitions): string | undefined {
-    const { announce, turn } = rota;
+    const { announce } = rota;
     const channelError = announce && this.#contactMethodError(announce);
     if (channelError !== undefined) return `announce: ${channelError}`;
     const nowMs = this.#deps.clock.now().ms;
@@ -549,13 +549,8 @@ export class OncallService {
       if (until <= nowMs + SWAP_AHEAD_MAX_MS) continue;
       return `swaps[${i}]: it ends in more than ${SWAP_AHEAD_MAX_MS / DAY_MS} days`;
     }
-    const capabilities = [
-      ...(isDailyOrWeekly(turn) ? [] : ["shifts in hours, days or months"]),
-      ...((rota.from ?? rota.until) === undefined ? [] : ["dates of rotas"]),
-      ...(swaps.some(({ who }) => who === NOBODY) ? [SWAPS_TO_NOBODY] : []),
-      ...(rota.holidays === undefined ? [] : ["holidays of rotas"]),
-      ...(announce === undefined ? [] : ["handoff announcements"]),
-    ];
+    const capabilities = rotaCapabilities(rota);
+    if (swaps.some(({ who }) => who === NOBODY)) capabilities.push(SWAPS_TO_NOBODY);
     return rotaError(rota, known) ?? this.#deps.unsupported(capabilities);
   }
 
@@ -573,7 +568,7 @@ export class OncallService {
     const handler = handlerOf(method);
     const problem = this.#deps.check(handler);
     if (problem !== undefined) return problem;
-    const levels = method.levels === undefined ? [] : ["levels of contact methods"];
+    const levels: Capability[] = method.levels === undefined ? [] : ["levels of contact methods"];
     const unsupported = this.#deps.unsupported([...handlerCapabilities(handler), ...levels]);
     if (unsupported !== undefined) return unsupported;
     // Detect internal handler kinds by validating with `after`, which only they reject.

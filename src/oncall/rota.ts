@@ -1,6 +1,8 @@
 /** Parses and validates a rota, which is an on-call schedule. */
 
-import { RotaDraft } from "#api/definition-shapes.ts";
+import { RotaDraft, type RotaField } from "#api/definition-shapes.ts";
+import type { Rota as RotaResponse } from "#api/oncall.ts";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import { readShape } from "#lib/formats/schema-error.ts";
 import {
   quoteValue,
@@ -11,35 +13,30 @@ import {
 } from "#lib/input/validation.ts";
 import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
-import { type HandoffRule, readHandoffRule } from "./handoff-rule.ts";
-import { absencesOf, type ContactMethodDefinition, readDays, type Span } from "./person.ts";
+import { presentFields } from "#lib/present-fields.ts";
+import { type HandoffRule, isDailyOrWeekly, readHandoffRule } from "./handoff-rule.ts";
+import { absencesOf, readDays, type Span } from "./person.ts";
 import { periodOf } from "./rota-dates.ts";
 import { daysWithHours } from "./rota-hours.ts";
 import { readStart } from "./rota-start.ts";
 
-/** The content of a file such as `rotas/storage.yaml`. */
-export interface Rota {
-  readonly id: string;
-  /** The IANA time zone for handoffs and `hours`. */
-  readonly zone: string;
-  /** Person IDs in rotation order. */
-  readonly people: readonly string[];
-  readonly turn: string;
-  /** A day on which the first person's shift begins. If absent, edits keep the person on call. */
-  readonly start?: string;
-  /** The first day or time at which the rota applies. */
-  readonly from?: string;
-  /** The last day on which it applies, or the time of its end. */
-  readonly until?: string;
-  /** If absent, the rota applies around the clock. */
-  readonly hours?: string;
-  /** Days and inclusive ranges of days that count as outside `hours`. */
-  readonly holidays?: readonly string[];
-  /** The ID of the off-hours rota, which also applies before `from` and after `until`. */
-  readonly rest?: string;
-  /** The channel in which each handoff is announced. */
-  readonly announce?: Pick<ContactMethodDefinition, "kind" | "options">;
-}
+/** The content of a file such as `rotas/storage.yaml`. `api/definition-shapes.ts` describes it. */
+export type Rota = Readonly<RotaResponse>;
+
+/** What every member must support before a rota has the field. `null` for the oldest fields. */
+const FIELD_CAPABILITIES: Readonly<Record<RotaField, Capability | null>> = {
+  id: null,
+  zone: null,
+  people: null,
+  turn: null,
+  start: null,
+  from: "dates of rotas",
+  until: "dates of rotas",
+  hours: null,
+  holidays: "holidays of rotas",
+  rest: null,
+  announce: "handoff announcements",
+};
 
 export interface RotaRule {
   readonly zone: string;
@@ -60,28 +57,23 @@ export function readRota(given: unknown): Read<Rota> {
   return validating(() => {
     const { id, zone, people, turn, start, from, until, hours, holidays, rest, announce } =
       readShape(RotaDraft, given);
-    const rota = {
+    const rota = presentFields<Rota>({
       id: readId("id", id, "storage"),
       zone: readZone(zone),
       people: people.map(readPersonId),
       turn: turn.trim(),
-      ...(start == null ? {} : { start: start.trim() }),
-      ...(from == null ? {} : { from: from.trim() }),
-      ...(until == null ? {} : { until: until.trim() }),
-      ...(hours == null ? {} : { hours: normalizeHours(hours) }),
-      ...(holidays?.length
-        ? { holidays: holidays.map((text, i) => readDays(text.trim(), `holidays[${i}]`).text) }
-        : {}),
-      ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
-      ...(announce == null
-        ? {}
-        : {
-            announce: {
-              kind: announce.kind,
-              ...(announce.options && { options: announce.options }),
-            },
-          }),
-    };
+      start: start?.trim(),
+      from: from?.trim(),
+      until: until?.trim(),
+      hours: hours == null ? undefined : normalizeHours(hours),
+      holidays: holidays?.length
+        ? holidays.map((text, i) => readDays(text.trim(), `holidays[${i}]`).text)
+        : undefined,
+      rest: rest == null ? undefined : readId("rest", rest, "web"),
+      announce: announce
+        ? { kind: announce.kind, ...(announce.options && { options: announce.options }) }
+        : undefined,
+    });
     const rule = readHandoffRule(turn);
     if (start != null) readStart(start, rule, rota.zone);
     periodOf(rota, rota.zone);
@@ -94,6 +86,11 @@ export function readRota(given: unknown): Read<Rota> {
     if (rest === id) throw new ValidationError("rest: it is the rota itself; name another one");
     return rota;
   });
+}
+
+export function rotaCapabilities(rota: Rota): Capability[] {
+  const used = (Object.keys(rota) as RotaField[]).flatMap((key) => FIELD_CAPABILITIES[key] ?? []);
+  return isDailyOrWeekly(rota.turn) ? used : ["shifts in hours, days or months", ...used];
 }
 
 /** Throws `ValidationError`. */

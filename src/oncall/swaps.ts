@@ -6,6 +6,7 @@
  * asleep.
  */
 
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import type { Clock } from "#lib/clock.ts";
 import { type EditResult, type Edits, type Refused, refused, saving } from "#lib/edits.ts";
 import type { Random } from "#lib/random.ts";
@@ -38,7 +39,7 @@ export interface SwapsDeps {
   readonly records: ScheduleRecords;
   readonly edits: Edits;
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
-  unsupported(capabilities: readonly string[]): string | undefined;
+  unsupported(capabilities: readonly Capability[]): string | undefined;
 }
 
 export const SWAPS_TO_NOBODY = "swaps to nobody";

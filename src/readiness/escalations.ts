@@ -1,5 +1,6 @@
 /** Follows an escalation beyond its first page, and finds the steps that add less than they suggest. */
 
+import { factsOf } from "#domain/service-names.ts";
 import { type Service, wakesOf } from "#domain/waking.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { escalationGaps, type NamedEscalation } from "#oncall/escalation-gaps.ts";
@@ -13,12 +14,9 @@ export type RingingMethods = (who: string) => PersonDefinition["ways"];
 /** The options that decide whose phone rings, without hyphens and in lower case. */
 const ADDRESS_OPTIONS = /^(topic|userkey|device|call|routingkey|servicekey|teams|recipients)$/;
 
-/** These services have no escalation of their own. */
-const SINGLE_RING = /^(ntfy|pushover|twilio)$/;
-
 export function ringsOnce(service: Service): boolean {
   const isAlarm = Boolean(Object(service.options).emergency);
-  return wakesOf(service) === "yes" && SINGLE_RING.test(service.kind) && !isAlarm;
+  return wakesOf(service) === "yes" && factsOf(service.kind)?.ringsOnce === true && !isAlarm;
 }
 
 export function escalationNotes(

@@ -7,6 +7,7 @@ import {
   functionCapabilities,
   templateCapabilities,
 } from "#alert/handlers/required-capabilities.ts";
+import { type Capability, capabilityOf } from "#cluster/capabilities/capabilities.ts";
 import { CRON_ZONE } from "#engine/batches/cron-times.ts";
 import { needsVmalert } from "#engine/prometheus/label-templates.ts";
 import type { PropertyCall, ScriptResult, TickValue } from "#tick/environment.ts";
@@ -19,8 +20,10 @@ const namesZone = (arg: TickValue): boolean => arg.kind === "string" && CRON_ZON
 const isVmalertTemplate = (arg: TickValue): boolean =>
   arg.kind === "string" && needsVmalert(arg.value);
 
-export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): readonly string[] {
-  const capabilities = new Set<string>();
+export function capabilitiesOfScript({
+  nodes,
+}: Pick<ScriptResult, "nodes">): readonly Capability[] {
+  const capabilities = new Set<Capability>();
   const addFunctions = (values: readonly TickValue[]): void => {
     for (const value of values) {
       if (value.kind === "list") addFunctions(value.value);
@@ -34,21 +37,19 @@ export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): re
     for (const { name, written, args, calls: inner } of calls) {
       if (written !== undefined) capabilities.add("property url");
       if (name === "cron" && args.some(namesZone)) capabilities.add("cron zone");
-      if (of === "node queryProm" && args.some(isVmalertTemplate))
-        capabilities.add("vmalert templates");
+      if (of === "queryProm" && args.some(isVmalertTemplate)) capabilities.add("vmalert templates");
       if (of.includes(".") && ESCALATION_PROPERTIES.has(name))
-        capabilities.add(`handler-key ${name}`);
-      const capability = `${of}.${name}`;
-      capabilities.add(capability);
+        capabilities.add(capabilityOf("handler-key", name));
+      const path = `${of}.${name}`;
+      capabilities.add(capabilityOf("node", path));
       addFunctions(args);
-      addCalls(capability, inner);
+      addCalls(path, inner);
     }
   };
   for (const { type, args, calls } of nodes) {
-    const capability = `node ${type.method}`;
-    capabilities.add(capability);
+    capabilities.add(capabilityOf("node", type.method));
     addFunctions(args);
-    addCalls(capability, calls);
+    addCalls(type.method, calls);
   }
   return [...capabilities];
 }

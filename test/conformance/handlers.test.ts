@@ -4,9 +4,12 @@
  */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
+import { RECEIVER_TYPES } from "#alertmanager/receivers/registry.ts";
 import { systemClock } from "#daemon/process/system.ts";
+import { factsOf, isServiceKind, OTHER_INTEGRATIONS, SERVICES } from "#domain/service-names.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import {
   CRITICAL_EVENT,
@@ -148,49 +151,33 @@ for (const one of HTTP_KINDS) {
 }
 
 describe("registry", () => {
-  test("is sorted and names every kind", () => {
+  test("is sorted", () => {
     const names = HANDLER_KINDS.map((kind) => kind.kind);
     expect(names).toEqual([...names].sort());
-    expect(names).toEqual([
-      "aggregate",
-      "alerta",
-      "alertmanager",
-      "alertmanager-receiver",
-      "bigpanda",
-      "discord",
-      "exec",
-      "googlechat",
-      "hipchat",
-      "jsm",
-      "kafka",
-      "log",
-      "mattermost",
-      "mqtt",
-      "ntfy",
-      "oncall",
-      "opsgenie",
-      "opsgenie2",
-      "pagerduty",
-      "pagerduty2",
-      "post",
-      "publish",
-      "pushover",
-      "sensu",
-      "sensugo",
-      "servicenow",
-      "slack",
-      "smtp",
-      "snmptrap",
-      "sns",
-      "talk",
-      "tcp",
-      "teams",
-      "telegram",
-      "twilio",
-      "victorops",
-      "webex",
-      "zenoss",
-    ]);
+  });
+
+  test("has exactly the services of domain/service-names.ts", () => {
+    // The integrations of routes share this kind, and each has its own entry.
+    const declared = [...Object.keys(SERVICES), "alertmanager-receiver"];
+    expect(HANDLER_KINDS.map(({ kind }) => kind)).toEqual(declared.sort());
+  });
+
+  test("domain/service-names.ts has an entry for each type of Alertmanager receiver", () => {
+    const types = Object.keys(RECEIVER_TYPES).filter((type) => type !== "service");
+    expect(Object.keys(OTHER_INTEGRATIONS)).toEqual(types.filter((type) => !isServiceKind(type)));
+  });
+
+  test("a service that takes acknowledgements has `hasAcks`, so that routes forward them too", () => {
+    const forwarding = HANDLER_KINDS.filter(({ forwardsAcks }) => forwardsAcks);
+    expect(forwarding.map(({ kind }) => kind).filter((kind) => !factsOf(kind).hasAcks)).toEqual([]);
+  });
+
+  test("docs/readiness.md names each service that wakes", () => {
+    const [row] = readFileSync("docs/readiness.md", "utf8").match(/^\| Wakes \|.*/m);
+    const names = Object.values({ ...SERVICES, ...OTHER_INTEGRATIONS })
+      .filter(({ wakes }) => wakes === "yes")
+      .map(({ name }) => name.replace(" (API v1)", ""));
+    expect(names.filter((name) => !row.includes(name))).toEqual([]);
   });
 
   test("every HTTP kind has a case here", () => {

@@ -5,6 +5,7 @@ import { HEALTH_KINDS } from "#alert/events/health-alerts.ts";
 import { isListedOnly } from "#alert/events/listed-only.ts";
 import { levelName, WARNING } from "#alert/level.ts";
 import { isListedCapability } from "#cluster/capabilities/peer-capabilities.ts";
+import { RECOMMENDED } from "#config/recommended.ts";
 import { alertTypeOf, HEALTH_CHECKS } from "#health/checks/registry.ts";
 import { healthFindings } from "#health/doctor/health-findings.ts";
 import { QUIET_MS } from "#health/health-aggregator.ts";
@@ -20,6 +21,35 @@ test("every check has a problem to test it with, and every kind has a check", ()
   expect(Object.keys(PROBLEMS).sort()).toEqual(Object.keys(HEALTH_CHECKS).sort());
   const ids = Object.values(HEALTH_CHECKS).flatMap(({ alerts }) => alerts.map(({ id }) => id));
   expect(new Set(ids.map((id) => id.split(":")[0]))).toEqual(new Set(HEALTH_KINDS));
+});
+
+test("every check in health/checks/ is in the registry", async () => {
+  const registered = new Set(Object.values(HEALTH_CHECKS));
+  for (const file of new Bun.Glob("*.ts").scanSync("src/health/checks")) {
+    const checks = Object.entries(await import(`#health/checks/${file}`)).filter(
+      ([, value]) => "sentWith" in Object(value),
+    );
+    expect(checks.filter(([, check]) => !registered.has(check)).map(([name]) => name)).toEqual([]);
+  }
+});
+
+/** Do not extend this list: after an upgrade, a new alert would page about an old condition. */
+const ALWAYS_SENT = `clock:MEMBER disk:MEMBER disk:unreadable-data file:PATH handler:TOPIC:ID
+  handler:TOPIC:ID:recipients input:MEMBER input:NAME input:partition:NAME limit:MEMBER:QUEUE member:ID
+  member:ID,peers memory:MEMBER memory:MEMBER:evictions person:ID rota:ID rule:ID task:ID task:ID:limit
+  task:ID:partitions task:ID:skipped`.split(/\s+/);
+
+test("a new health alert is sent only with a key of [alert]", () => {
+  const always = Object.values(HEALTH_CHECKS).filter(({ sentWith }) => sentWith === "always");
+  const ids = always.flatMap(({ alerts }) => alerts.map(({ id }) => id));
+  expect(new Set(ids)).toEqual(new Set(ALWAYS_SENT));
+});
+
+test("config/recommended.ts sets each key that sends a health alert", () => {
+  const keys = Object.values(HEALTH_CHECKS).flatMap(({ sentWith }) =>
+    sentWith === "always" ? [] : sentWith,
+  );
+  expect(keys.filter((key) => !RECOMMENDED.alert.includes(`  ${key} = true`))).toEqual([]);
 });
 
 describe.each(Object.entries(HEALTH_CHECKS))("%s", (name, check) => {

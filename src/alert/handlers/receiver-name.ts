@@ -3,7 +3,7 @@
  * as `storage:anna` and `storage:anna:2`.
  */
 
-import { isOfRoute, KIND_NAMES, kindName } from "#domain/service-names.ts";
+import { factsOf, isOfRoute, isServiceKind, kindName, SERVICES } from "#domain/service-names.ts";
 
 /** The handler ID of a former receiver is this prefix and its receiver key. */
 export const FORMER_PREFIX = "former:";
@@ -12,23 +12,11 @@ const GLOBAL_PREFIX = "global:";
 
 const OF_PERSON = new RegExp(`^(?!${FORMER_PREFIX})([^:]+):([^:]+)(?::(\\d+))?$`);
 
-/** The integrations of `alertmanager.yml` whose type is not the kind of the same service. */
+/** The integrations of `alertmanager.yml` that use another API than the kind of the same name. */
 const INTEGRATION_KINDS: Readonly<Record<string, string>> = {
-  email: "smtp",
-  msteams: "teams",
-  msteamsv2: "teams",
   opsgenie: "opsgenie2",
   pagerduty: "pagerduty2",
-  webhook: "post",
 };
-
-/** The integrations whose service has no kind of handler. */
-const INTEGRATION_NAMES: ReadonlyMap<string, string> = new Map([
-  ["incidentio", "incident.io"],
-  ["jira", "Jira"],
-  ["rocketchat", "Rocket.Chat"],
-  ["wechat", "WeChat"],
-]);
 
 /** Names a service or a contact method, such as `Slack` or `SMS`. */
 export function methodName(
@@ -37,11 +25,11 @@ export function methodName(
 ): string {
   if (kind === "twilio") return Object(options).call ? "phone call" : "SMS";
   if (!isIntegration) return kindName(kind);
-  return INTEGRATION_NAMES.get(kind) ?? kindName(INTEGRATION_KINDS[kind] ?? kind);
+  return factsOf(INTEGRATION_KINDS[kind] ?? kind)?.name ?? kind;
 }
 
 /** The ID of a handler in a script is its kind and position. */
-const INLINE = new RegExp(`^(${[...KIND_NAMES.keys()].join("|")})(\\d+)$`);
+const INLINE = new RegExp(`^(${Object.keys(SERVICES).join("|")})(\\d+)$`);
 
 /** Turns `slack0` into `Slack`, and `ops/slack-0` into `ops (slack)`. Other numbers stay. */
 function handlerName(handler: string): string {
@@ -52,7 +40,7 @@ function handlerName(handler: string): string {
       .replace(/\/(\w+)-0$/, " ($1)")
       .replace(/\/(\w+)-([\d.]+)$/, " ($1 $2)");
   const [, kind, position] = INLINE.exec(handler) ?? [];
-  if (kind === undefined || KIND_NAMES.has(handler)) return handler;
+  if (kind === undefined || isServiceKind(handler)) return handler;
   return position === "0" ? kindName(kind) : `${kindName(kind)} ${position}`;
 }
 

@@ -4,6 +4,7 @@ import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import type { Routed } from "#alert/handlers/handler-kinds.ts";
 import { ESCALATION_TIME_MAX_MS } from "#alert/limits.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
+import { factsOf } from "#domain/service-names.ts";
 import { serviceEntryOf } from "../integration.ts";
 import { allRoutes, firstSlotOf, type Route, slotOf } from "../routes.ts";
 import type { Receiver } from "./receivers.ts";
@@ -42,7 +43,7 @@ export function handlersOf(
           slot: slotOf(receiver, lane),
           groups: {
             sendsResolved: sendResolved,
-            forwardsAcks: ACKNOWLEDGED.includes(serviceEntryOf(options)?.kind ?? options.type),
+            forwardsAcks: factsOf(serviceEntryOf(options)?.kind ?? options.type)?.hasAcks === true,
           },
         },
         line,
@@ -99,9 +100,6 @@ export function handlersOf(
 export function handlerIdOf(receiver: string, name: string): string {
   return `${receiver.replace(/[%:]/g, encodeURIComponent)}/${name}`;
 }
-
-/** The integrations and services whose incidents or alarms can be acknowledged. */
-const ACKNOWLEDGED = ["pagerduty", "pagerduty2", "opsgenie", "pushover"];
 
 function groupingOf({
   key,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Server, Subprocess } from "bun";
 import { type ApiClient, createClient } from "#api/client.ts";
 import { LATEST_DEFAULTS } from "#config/recommended.ts";
-import { KIND_NAMES } from "#domain/service-names.ts";
+import { SERVICES } from "#domain/service-names.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 
 export const HOST = "127.0.0.1";
@@ -112,7 +112,7 @@ export class TourServer implements AsyncDisposable {
     this.url = `http://${HOST}:${port}`;
     this.#program = program;
     this.#directory = directory;
-    const disabled = [...KIND_NAMES.keys()].filter((kind) => !OWN_KINDS.includes(kind));
+    const disabled = Object.keys(SERVICES).filter((kind) => !OWN_KINDS.includes(kind));
     const args = [
       "kapacitord",
       `-config=${join(directory, "kapacitor.conf")}`,

@@ -11,7 +11,7 @@
  * was released. An option that is added later needs its own entry. The tests in `test/released/`
  * report features that have none.
  */
-export const CAPABILITIES: readonly (string | readonly string[])[] = [
+export const CAPABILITIES = [
   "handler alertmanager",
   "handler googlechat",
   "handler jsm",
@@ -133,7 +133,18 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "check-ins by email",
   "button scopes",
   "kafka checkpoints",
-];
+] as const;
+
+/** Every member supports an unlisted capability, so a misspelt literal must not compile. */
+export type Capability = FlatArray<typeof CAPABILITIES, 1> | (string & { readonly computed: true });
+
+/** The capability of a name from a user's definition, which is listed only if it is new. */
+export function capabilityOf(
+  family: "function" | "handler" | "handler-key" | "node" | "route-key",
+  name: string,
+): Capability {
+  return `${family} ${name}` as Capability;
+}
 
 /**
  * Number of capabilities assumed for the release that advertises a zone but no capability count.

@@ -9,6 +9,7 @@ import type { MemberView } from "../ports.ts";
 import {
   CAPABILITIES,
   CAPABILITY_COUNT_WITH_ZONES,
+  type Capability,
   RELEASE_CAPABILITY_COUNTS,
 } from "./capabilities.ts";
 
@@ -44,7 +45,7 @@ export function lacksCapabilities(member: MemberView): boolean {
 /** Returns the first capability in `used` that the member lacks. */
 export function firstMissingCapability(
   member: Pick<MemberView, "capabilityCount">,
-  used: readonly string[],
+  used: readonly Capability[],
 ): string | undefined {
   const unknown = CAPABILITIES.slice(capabilityCountOf(member)).flat();
   return unknown.length === 0
@@ -58,7 +59,7 @@ export function firstMissingCapability(
  */
 export function missingCapabilityError(
   members: readonly MemberView[],
-  used: () => readonly string[],
+  used: () => readonly Capability[],
 ): string | undefined {
   const outdated = members.filter(lacksCapabilities);
   if (outdated.length === 0) return undefined;
@@ -76,7 +77,7 @@ export function missingCapabilityError(
  * fewer than `countMin` capabilities do not count.
  */
 export function newestReleaseWithout(
-  used: () => readonly string[],
+  used: () => readonly Capability[],
   countMin: number,
 ): { readonly release: string; readonly capability: string } | undefined {
   for (const [release, capabilityCount] of Object.entries(RELEASE_CAPABILITY_COUNTS)) {

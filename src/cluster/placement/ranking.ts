@@ -12,6 +12,7 @@
  * takes over before a stand-in does.
  */
 
+import type { Capability } from "../capabilities/capabilities.ts";
 import { firstMissingCapability } from "../capabilities/peer-capabilities.ts";
 import { RANKINGS_CACHED_MAX } from "../limits.ts";
 import type { ClusterView, MemberId } from "../ports.ts";
@@ -51,7 +52,7 @@ export function digestOf(...texts: readonly string[]): bigint {
 
 /** A member that lacks one of the capabilities does not own these topics. */
 export interface OwnerRequirement {
-  readonly capabilities: readonly string[];
+  readonly capabilities: readonly Capability[];
   readonly topics: { has(topic: string): boolean };
 }
 

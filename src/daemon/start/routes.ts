@@ -17,7 +17,7 @@ export function openRoutes(
   { ownership }: Delivery,
   isAlertmanager: boolean,
 ): RouteService {
-  let fewest = CAPABILITIES.length;
+  let fewest: number = CAPABILITIES.length;
   const observe = ({ members }: ClusterView): void => {
     for (const { capabilityCount = 0 } of members) fewest = Math.min(fewest, capabilityCount);
   };

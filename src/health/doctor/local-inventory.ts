@@ -177,8 +177,8 @@ export function* sharedDefinitions(
   for (const topic of handlers.topics())
     for (const spec of handlers.list(topic))
       yield { name: `handler ${topic}/${spec.id}`, words: handlerCapabilities(spec) };
-  const scripts = new Map<string, readonly string[]>();
-  const wordsOf = (script = ""): readonly string[] => {
+  const scripts = new Map<string, Defined["words"]>();
+  const wordsOf = (script = ""): Defined["words"] => {
     const words = scripts.get(script) ?? shared.capabilitiesOf(script);
     scripts.set(script, words);
     return words;

@@ -1,5 +1,6 @@
 /** Finds replicated definitions that a member does not support, for example after a downgrade. */
 
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import {
   firstMissingCapability,
   lacksCapabilities,
@@ -11,7 +12,7 @@ import type { Problem } from "./report.ts";
 export interface Defined {
   /** The display name, such as `handler TOPIC/ID` or `task ID`. */
   readonly name: string;
-  readonly words: readonly string[];
+  readonly words: readonly Capability[];
 }
 
 /** Maximum names listed in a finding. The rest are only counted. */

@@ -1,6 +1,7 @@
 /** Tells people of the shifts that they gain or lose through a change of somebody's time off. */
 
 import { nextMorningMs } from "#domain/morning.ts";
+import { isLoud } from "#domain/waking.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import type { DirectoryService } from "../directory-service.ts";
 import { SWAP_AHEAD_MAX_MS, SWAP_NOTIFICATION_MS } from "../limits.ts";
@@ -11,9 +12,6 @@ import { type ShiftNotification, timesText } from "./shift-notification.ts";
 
 /** From 22:00 to 08:00. */
 const NIGHT_MS = 10 * HOUR_MS;
-
-/** Calls, texts, pushes and other pagers. */
-const WAKING = /^(twilio|sns|ntfy|pushover|pagerduty2?|opsgenie2?|victorops)$/;
 
 interface Cover extends Span {
   readonly who: string;
@@ -133,11 +131,10 @@ function deliveriesOf(
   shiftMs: number,
 ): readonly { readonly method: number; readonly from: number }[] {
   const morning = nextMorningMs(zone, at);
-  const waits =
-    shiftMs - at > DAY_MS && morning - at <= NIGHT_MS && WAKING.test(ways[0]?.kind ?? "");
+  const waits = shiftMs - at > DAY_MS && morning - at <= NIGHT_MS && isLoud(ways[0]?.kind ?? "");
   if (!waits) return [{ method: 0, from: at }];
   const quiet = ways.findIndex(
-    ({ kind, levels }) => !WAKING.test(kind) && levels?.includes("INFO") !== false,
+    ({ kind, levels }) => !isLoud(kind) && levels?.includes("INFO") !== false,
   );
   return [{ method: 0, from: morning }, ...(quiet === -1 ? [] : [{ method: quiet, from: at }])];
 }

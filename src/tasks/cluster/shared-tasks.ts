@@ -6,6 +6,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import { DecodeError, decoder } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -125,7 +126,7 @@ export class SharedTasks {
   }
 
   /** The capabilities that a script needs. Empty if the script is invalid. */
-  capabilitiesOf(script: string): readonly string[] {
+  capabilitiesOf(script: string): readonly Capability[] {
     try {
       return capabilitiesOfScript(this.#language.evaluateTemplate(script));
     } catch {

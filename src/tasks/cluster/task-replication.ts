@@ -7,6 +7,7 @@
  */
 
 import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import {
@@ -121,7 +122,7 @@ export class TaskReplication {
   }
 
   /** Returns an error message if any member lacks one of the `used` capabilities. */
-  capabilityError(used: () => readonly string[]): string | undefined {
+  capabilityError(used: () => readonly Capability[]): string | undefined {
     const error = missingCapabilityError(this.#base.membership.view().members, used);
     if (error !== undefined) this.#replication.count("edits_refused_unknown");
     return error;

@@ -1,23 +1,12 @@
 /** Display names for contact methods. */
 
 import type { ContactMethod } from "#api/oncall.ts";
-import { kindName } from "#domain/service-names.ts";
-
-const LABELS: Readonly<Record<string, string>> = {
-  ntfy: "push",
-  pushover: "push",
-  gotify: "push",
-  smtp: "email",
-  slack: "Slack",
-  discord: "Discord",
-  telegram: "Telegram",
-  teams: "Teams",
-};
+import { factsOf, kindName } from "#domain/service-names.ts";
 
 /** Returns a name such as "push" or "email", falling back to the name of the service. */
 export function methodLabel({ kind, options = {} }: ContactMethod): string {
   if (kind === "twilio") return "call" in options ? "call" : "SMS";
-  return LABELS[kind] ?? kindName(kind);
+  return factsOf(kind)?.label ?? kindName(kind);
 }
 
 /** Returns the distinct names, such as "push, email". */

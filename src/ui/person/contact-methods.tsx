@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { ContactMethod } from "#api/oncall.ts";
-import { kindName } from "#domain/service-names.ts";
+import { factsOf, kindName } from "#domain/service-names.ts";
 import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
@@ -24,9 +24,6 @@ export interface ContactMethodsProps {
   readonly whyNoTest: string;
   readonly canEdit: boolean;
 }
-
-/** The services that reach one person, most intrusive first. Configured ones get a button. */
-const PERSONAL = ["ntfy", "pushover", "twilio", "smtp", "slack", "telegram", "discord", "teams"];
 
 export function ContactMethods(props: ContactMethodsProps) {
   const { ways, change, validationError, canEdit } = props;
@@ -210,8 +207,7 @@ interface Choice {
 const BUTTONS_MAX = 6;
 
 function Add({ kinds, hasMethods, add }: AddProps) {
-  const rank = ({ name }: Kind): number =>
-    PERSONAL.includes(name) ? PERSONAL.indexOf(name) : PERSONAL.length;
+  const rank = ({ name }: Kind): number => factsOf(name)?.button ?? Number.MAX_SAFE_INTEGER;
   // Twilio is offered twice: as a call and as an SMS.
   const choices = kinds
     .filter((kind) => kind["reaches-people"] || kind.name === "post")
@@ -230,7 +226,7 @@ function Add({ kinds, hasMethods, add }: AddProps) {
         : [{ id: name, isOff, label, method: { kind: name } }],
     );
   const { on = [], off = [] } = Object.groupBy(choices, ({ isOff }) => (isOff ? "off" : "on"));
-  const buttons = on.filter(({ method }) => PERSONAL.includes(method.kind)).slice(0, BUTTONS_MAX);
+  const buttons = on.filter(({ method }) => factsOf(method.kind)?.button).slice(0, BUTTONS_MAX);
   const group = (label: string, all: readonly Choice[]) =>
     all.length > 0 && (
       <optgroup label={label}>

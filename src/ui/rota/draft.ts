@@ -2,6 +2,7 @@
 
 import type { Handoff, Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
+import { presentFields } from "#lib/present-fields.ts";
 import type { Shift } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
 
@@ -71,19 +72,19 @@ function formatHandoff({ count, monthDay, time, unit, weekday }: Shifts): string
 export function definitionOf(draft: Draft, known?: Rota): Rota {
   const { id, zone, people, turn, start, from, until, hours, rest } = draft;
   const holidays = draft.holidays.split(/[\s,]+/).filter(Boolean);
-  return {
+  return presentFields<Rota>({
     id,
     zone,
     people,
     turn,
-    ...(start === "" ? {} : { start }),
-    ...(from === "" ? {} : { from }),
-    ...(until === "" ? {} : { until }),
-    ...(hours === "" ? {} : { hours }),
-    ...(holidays.length === 0 ? {} : { holidays }),
-    ...(hours + from + until + holidays.join() === "" || rest === "" ? {} : { rest }),
-    ...(known?.announce === undefined ? {} : { announce: known.announce }),
-  };
+    start: start || undefined,
+    from: from || undefined,
+    until: until || undefined,
+    hours: hours || undefined,
+    holidays: holidays.length === 0 ? undefined : holidays,
+    rest: hours + from + until + holidays.join() === "" || rest === "" ? undefined : rest,
+    announce: known?.announce,
+  });
 }
 
 /** Compares two schedules from now on. Returns when they first differ, and who is affected. */

@@ -11,6 +11,7 @@ import {
   type ConfigSource,
   teamConfigs,
 } from "#alertmanager/source.ts";
+import type { Capability } from "#cluster/capabilities/capabilities.ts";
 import { sharedRecords } from "#cluster/replication/tables.ts";
 import type { Log } from "#lib/log.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
@@ -31,19 +32,19 @@ export interface RouteServiceDeps {
   /** Called when the first configuration arrives, because most servers have none. */
   openHandlers(topics: RoutedTopics): RoutedHandlers;
   /** Returns an error if a member's release lacks one of the capabilities. */
-  unsupported(capabilities: readonly string[]): string | undefined;
+  unsupported(capabilities: readonly Capability[]): string | undefined;
   /** Names a release that a member has run since this one started, if it lacks a capability. */
   olderReleaseWithout?(
-    capabilities: () => readonly string[],
+    capabilities: () => readonly Capability[],
   ): { readonly release: string; readonly capability: string } | undefined;
   /** Keeps the members that lack one of the capabilities from owning the routed topics. */
-  requireOfOwners?(capabilities: readonly string[], topics: RoutedTopics): void;
+  requireOfOwners?(capabilities: readonly Capability[], topics: RoutedTopics): void;
 }
 
 export class RouteService {
   readonly topics: RoutedTopics;
   /** What a member needs to run the current file. */
-  capabilities: readonly string[] = [];
+  capabilities: readonly Capability[] = [];
   readonly #deps: RouteServiceDeps;
   #opened: RoutedHandlers | undefined;
 
@@ -158,7 +159,8 @@ export class RouteService {
     if (sources.length === 0 && this.#opened === undefined) return;
     const running = this.#handlers.load(sources, this.#deps.log);
     this.capabilities = [...new Set(running.flatMap(this.#handlers.capabilitiesOf))];
-    const settings = running.length > 0 && this.topics.isConfigured ? ["route-topics"] : [];
+    const settings: Capability[] =
+      running.length > 0 && this.topics.isConfigured ? ["route-topics"] : [];
     this.#deps.requireOfOwners?.([...this.capabilities, ...settings], this.topics);
   }
 }
