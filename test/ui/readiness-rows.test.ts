@@ -47,3 +47,13 @@ test("equal rules share a row, problems come first, and only checked data gets a
     "of two rows",
   ]);
 });
+
+test("a note names the rules of a rule file by their alerts, and keeps the IDs in its commands", () => {
+  const id = "node.node-exporter.NodeClockSkew-2";
+  const title = { name: "NodeClockSkew", file: "node", severity: "warning" };
+  const note = { area: "server", problem: `no data: ${id}, cpu and 3 more`, advice: `show ${id}` };
+  const report = { rules: [rule(id, { title }), rule("cpu")], findings: [], information: [note] };
+  expect(ruleRows(report).information).toMatchObject([
+    { problem: "no data: NodeClockSkew, cpu and 3 more", advice: `show ${id}` },
+  ]);
+});

@@ -25,7 +25,7 @@ import { editLink } from "../handlers/edit-link.ts";
 import { InhibitedBy } from "../routes/inhibited-by.tsx";
 import { useRouting } from "../routes/recipients.tsx";
 import { Chart } from "./chart.tsx";
-import { Explanation } from "./explanation.tsx";
+import { Explanation, needsExplanation } from "./explanation.tsx";
 import type { EventData } from "./load-event.ts";
 import { NextSteps } from "./next-steps.tsx";
 import { Note } from "./note.tsx";
@@ -74,7 +74,9 @@ export function IncidentPage({ route }: { route: Route }) {
           {...{ subject, task, now }}
           latest={(selected?.alert ?? (whole?.size === 1 ? explained : undefined))?.latest}
         >
-          {explained && <Explanation alert={explained} isNamed={!selected} />}
+          {explained && needsExplanation(explained) && (
+            <Explanation alert={explained} isNamed={!selected} />
+          )}
         </Summary>
         <Chart {...{ subject, alert, task, now }} />
         <div>

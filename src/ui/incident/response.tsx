@@ -71,6 +71,7 @@ function statusOf({ subject: { level, response }, group: { all, answers }, actio
   // The response names everyone who has acknowledged, and so not always who has the incident now.
   const names = answers.flatMap(({ assignee }) => assignee?.name ?? []);
   const open = all.filter(({ acknowledged }) => acknowledged === null).length;
+  if (open === all.length) return { text: "Unacknowledged.", detail: "" };
   const detail =
     open === 0
       ? `Now assigned to ${formatList([...new Set(names)])}.`

@@ -154,7 +154,7 @@ export function Facts({ alert, details, past }: FactsProps) {
             <dd>
               {notifications.recipients.map((one) => (
                 <p key={`${one.topic} ${one.handler}`}>
-                  <a class="link" href={definitionLink(one)} title={escapeHidden(one.handler)}>
+                  <a class="link" href={definitionLink(one)}>
                     <Name>{one.name}</Name>
                   </a>{" "}
                   {one.method !== "" && one.method !== one.name && `(${one.method}) `}

@@ -47,8 +47,12 @@ export function ruleRows(report: Pick<Readiness, "findings" | "information" | "r
     STATUSES.indexOf(status === "muted" && information.length > 0 ? "waiting" : status);
   // The rules have their titles.
   const named = new Map(report.rules.map((rule) => [keyOf(rule), rule]));
+  const titleOf = (word: string): string =>
+    named.get(keyOf({ kind: "rule", name: word }))?.title?.name ?? word;
   const withTitles = (one: ReadinessFinding): ReadinessFinding => ({
     ...one,
+    // The notes of `doctor` have task IDs in their text.
+    problem: one.problem.replace(/[^\s,]+/g, titleOf),
     origins: (one.origins ?? []).map((origin) => named.get(keyOf(origin)) ?? origin),
   });
   return {

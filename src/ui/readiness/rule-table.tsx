@@ -80,5 +80,5 @@ function Row({ row: { findings, information, rules, status } }: { row: RuleRow }
 function wokenText({ wakes, woken = [] }: ReadinessRule): string {
   if (wakes === "never-critical") return "never critical";
   if (woken.length === 0) return wakes === "no" ? "nobody" : "unknown";
-  return `${woken.join(", ")}${wakes === "no" ? ", for some alerts" : ""}`;
+  return `${woken.join("; ")}${wakes === "no" ? ", for some alerts" : ""}`;
 }

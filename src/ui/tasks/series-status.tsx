@@ -18,7 +18,10 @@ export function SeriesCounts({ rule }: { rule: RuleStatus }) {
       {seriesCounts(rule).map(([state, text], i) => (
         <span key={state}>
           {i > 0 && ", "}
-          <span class={`series-${state}`}>{text}</span>
+          <span class={`series-${state}`}>
+            {/* "200 OK" would read like a status code. */}
+            {state === "ok" ? `${rule.series.ok.toLocaleString("en")} normal` : text}
+          </span>
         </span>
       ))}
     </span>

@@ -124,7 +124,8 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await page.getByRole("link", { name: "Alerts" }).click();
     await page.getByRole("link", { name: "web1: usage is 97" }).click();
     await page.getByRole("heading", { name: "Assignee" }).waitFor();
-    await page.locator(".route-notice").getByText("ops was notified.").waitFor();
+    await page.getByText("ops was notified").waitFor();
+    expect(await page.getByText("ops was notified").count()).toBe(1);
     await page.getByRole("button", { name: "Silence" }).click();
     await page.getByRole("button", { name: /^Silence 1 alert until/ }).click();
     await page.getByText("Silenced by").waitFor();

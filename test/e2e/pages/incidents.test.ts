@@ -154,7 +154,7 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
       await page.getByText("Resolved at").waitFor();
     };
     await page.getByRole("heading", { name: "Orders (dc=asia, instance=a)" }).waitFor();
-    await page.locator(".route-notice").getByText("Anna was notified").waitFor();
+    await page.getByText(/^Anna was (notified|paged)/).waitFor();
     await resolve("Resolve alert");
     expect(await firing()).toBe(before - 1);
     await page.getByRole("link", { name: "Show the whole incident" }).click();

@@ -90,6 +90,7 @@ describe("the status of a rule", () => {
       await pending.getByRole("link", { name: "load" }).click();
       const rows = page.getByRole("region", { name: "Series that are not OK" }).getByRole("row");
       await until("each state has an example", async () => (await rows.count()) === 5);
+      await page.getByRole("heading", { name: "1 normal, 1 pending" }).waitFor();
       expect(await rows.nth(2).innerText()).toContain('no data for "load1"');
       expect(faults).toEqual([]);
     },
