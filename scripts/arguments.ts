@@ -5,6 +5,8 @@ export interface ScriptHelp {
   readonly description: string;
   /** The help text of each flag and positional argument. `--flag VALUE` declares a value. */
   readonly arguments: Readonly<Record<string, string>>;
+  /** Follows the arguments, but only for `--help`. */
+  readonly details?: string;
 }
 
 export interface ParsedArguments {
@@ -21,7 +23,7 @@ export function scriptArguments(help: ScriptHelp): ParsedArguments {
   const words = process.argv.slice(2).values();
   for (const argument of words) {
     if (argument === "--help" || argument === "-h") {
-      console.log(helpText(help));
+      console.log([helpText(help), help.details ?? ""].join("\n\n").trimEnd());
       process.exit(0);
     }
     if (!argument.startsWith("-")) rest.push(argument);

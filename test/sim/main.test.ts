@@ -13,6 +13,12 @@ test("without arguments, every plan is listed", () => {
   expect(names).toEqual(PLANS.map(({ name }) => name));
 });
 
+test("the help describes the simulator of every plan", () => {
+  const headings = sim("--help").output.split("\n");
+  const simulators = PLANS.map(({ name }) => name.replace(/\/.*/, "/"));
+  expect(simulators.filter((name) => !headings.includes(name))).toEqual([]);
+});
+
 test("a hunt prints a command that replays its failure", () => {
   const hunt = sim("--hunt", "0.001", "paging/stories", "--from", "717");
   const [, command = "", violation] =

@@ -3,6 +3,7 @@
 import { randomInt } from "node:crypto";
 import { scriptArguments } from "#scripts/arguments.ts";
 import { runWithBug } from "./bugs/replacements.ts";
+import details from "./help.txt" with { type: "text" };
 import { PLANS } from "./plans.ts";
 import type { ReplayOptions, SimPlan } from "./sim-plan.ts";
 
@@ -20,12 +21,13 @@ const { flags, values, rest } = scriptArguments({
     "--log": "prints the members' logs",
     "--trace": "prints each change, send and fault",
     "--only PATTERN": "plays only the disturbances or cases that match",
-    "--shrink": "minimizes a failing run",
+    "--shrink": "minimizes a failing run of cluster/, reference/ or paging/",
     "--save NAME": "keeps the minimized run in test/sim/saved-runs/, with --title",
     "--title SENTENCE": "what the saved run shows",
     "--counters": "prints the sums of all counters",
     "--coverage": "fails if an expected situation never occurs in a range of 1,000 seeds",
   },
+  details,
 });
 
 /** Errors that no caller gets, such as a written value that cannot be decoded, fail the current seed. */

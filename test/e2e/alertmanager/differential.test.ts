@@ -1,6 +1,10 @@
 /**
- * Runs a real Alertmanager beside the daemon, with the same file and the same requests. `SEEDS=1,2`
- * selects seeds. After a change of the scenarios, `UPDATE_RECORDING=1` rewrites the recording.
+ * Runs a real Alertmanager beside the daemon, with the random files and alerts of
+ * `test/alertmanager/scenarios.ts`. `SEEDS=1,2` selects seeds, and each 25 seeds take 25 seconds.
+ *
+ * The default tier instead compares the simulator with Alertmanager's recorded output,
+ * `test/alertmanager/recorded-webhooks.txt`. This test checks that file. After a change of the
+ * scenarios, `UPDATE_RECORDING=1` rewrites it.
  */
 
 import { expect, test } from "bun:test";
