@@ -10,6 +10,7 @@ import { FULL } from "./lab/time-limits.ts";
 import { installServers } from "./lib/servers.ts";
 import { type BatchResult, begunFiles, runBatch } from "./testing/batch.ts";
 import { stopDescendantsOnSignal } from "./testing/descendants.ts";
+import { quickFiles } from "./testing/quick.ts";
 import { slowest } from "./testing/report.ts";
 import {
   inParallel,
@@ -32,9 +33,10 @@ import {
 
 const { flags, values, rest } = scriptArguments({
   name: "test",
-  description: "Runs the default tier: structure, types, lint, the build, and the quick tests.",
+  description: "Runs the default tier: structure, types, lint, the build, and the main tests.",
   arguments: {
-    "--slow": "runs all other tests instead",
+    "--quick": "runs only types, lint, structure and the fast unit tests, and installs nothing",
+    "--slow": "runs the tests that the default tier leaves out",
     "--slow-units": "runs the slow tier's unit tests and simulators that need no further program",
     "--kafka": "runs the slow tier's tests that need only a real Kafka broker",
     "--full": "runs the default tier and the slow tier",
@@ -53,7 +55,11 @@ const PROGRESS_MS = 15_000;
 const soakMinutes = positiveNumber("--soak");
 const isFullSize = FULL || flags.has("--full-size");
 const isOnlySlow = flags.has("--slow") || flags.has("--slow-units") || flags.has("--kafka");
-const isDefaultTier = rest.length === 0 && !isFullSize && !isOnlySlow && !flags.has("--full");
+const isQuick = flags.has("--quick");
+const isLarger = isFullSize || isOnlySlow || flags.has("--full");
+if (isQuick && (isLarger || soakMinutes !== undefined))
+  usageError("--quick cannot be combined with another tier or with --full-size");
+const isDefaultTier = isQuick || (rest.length === 0 && !isLarger);
 const shard =
   shardOf(
     slowestFirst(batchesOf(selectedFiles(), isDefaultTier)),
@@ -101,6 +107,7 @@ function selectedFiles(): readonly string[] {
   const named = testFiles().filter(
     (file) => rest.length === 0 || rest.some((path) => `./${file}`.includes(path)),
   );
+  if (isQuick) return quickFiles(named);
   if (soakMinutes !== undefined) return named.filter(isSeeded);
   if (flags.has("--full")) return named;
   if (flags.has("--slow")) return named.filter((file) => isSlow(file) || hasRepeats(file));

@@ -10,7 +10,7 @@ const UNRECORDED_SECONDS = 0.5;
 
 type Batch = readonly string[];
 
-const readTimes = (): Record<string, number> => JSON.parse(readFileSync(TIMES, "utf8"));
+export const readTimes = (): Record<string, number> => JSON.parse(readFileSync(TIMES, "utf8"));
 
 export function secondsOf(batch: Batch, times: Record<string, number> = readTimes()): number {
   return batch.reduce((sum, file) => sum + (times[file] ?? UNRECORDED_SECONDS), 0);

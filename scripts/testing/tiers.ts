@@ -8,7 +8,6 @@ const END_TO_END = /^test\/(docs|e2e|packages|released)\//;
 /** The end-to-end tests of the default tier: one for each main job, and the manual. */
 const MAIN_JOBS: readonly string[] = [
   "test/docs/commands.test.ts",
-  "test/docs/manual.test.ts",
   "test/docs/messages.test.ts",
   "test/docs/pages.test.ts",
   "test/e2e/clients.test.ts",
@@ -135,7 +134,7 @@ const JOINED_IN_DEFAULT_TIER: readonly (readonly string[])[] = [
   ["agreement", "alert"],
   ["sim", "sim/edits"],
   ["cluster", "daemon", "ingest", "udf"],
-  ["domain", "lib", "matchers", "template", "ui"],
+  ["domain", "lib", "manual", "matchers", "template", "ui"],
   ["engine/nodes", "engine/overload"],
   ["api", "auth", "cli", "clients", "http"],
 ];

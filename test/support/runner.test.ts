@@ -1,6 +1,8 @@
 /** The runner of `./scripts/test` uses the machine's cores, and leaves no process behind. */
 
 import { expect, test } from "bun:test";
+import { readdirSync } from "node:fs";
+import { quickFiles } from "#scripts/testing/quick.ts";
 import { secondsOf, splitForCores } from "#scripts/testing/schedule.ts";
 import { batchesOf, isSlow, testFiles } from "#scripts/testing/tiers.ts";
 
@@ -22,6 +24,25 @@ test.each([4, 8, 64])(
 
 test("with two cores, no further process has to compile the source", () => {
   expect(splitForCores(BATCHES, 2)).toEqual(BATCHES);
+});
+
+test("the quick tier has a test of every module", () => {
+  const tested = new Set(quickFiles(testFiles()).map((file) => file.split("/")[1]));
+  const modules = readdirSync("src").filter((name) => name !== "main.ts");
+  expect(modules.filter((name) => !tested.has(name))).toEqual([]);
+});
+
+test("the quick tier takes fast and new unit tests, or else a module's fastest", () => {
+  const times = { "test/a/slow.test.ts": 4, "test/b/slow.test.ts": 9, "test/b/faster.test.ts": 5 };
+  const others = [
+    "test/e2e/daemon.test.ts",
+    "test/sim/sync.test.ts",
+    "test/storage/sqlite.test.ts",
+  ];
+  expect(quickFiles([...Object.keys(times), "test/a/new.test.ts", ...others], times)).toEqual([
+    "test/a/new.test.ts",
+    "test/b/faster.test.ts",
+  ]);
 });
 
 test("SIGTERM to the runner also stops its children and theirs", async () => {
