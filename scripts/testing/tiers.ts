@@ -78,6 +78,7 @@ const SLOW: readonly string[] = [
   "test/sim/histories/kills.test.ts",
   "test/sim/histories/large-cluster.test.ts",
   "test/sim/histories/more-plans.test.ts",
+  "test/sim/known-faults.test.ts",
   "test/sim/missed-pages/cut-off-member.test.ts",
   "test/sim/oncall/steps.test.ts",
   "test/sim/reference/backlog.test.ts",

@@ -22,6 +22,7 @@ import lateDataDetailsPage from "../../docs/contributing/late-data-details.md" w
   type: "text",
 };
 import protocolPage from "../../docs/contributing/protocol.md" with { type: "text" };
+import rareCasesPage from "../../docs/contributing/rare-cases.md" with { type: "text" };
 import dataSourcesPage from "../../docs/data-sources.md" with { type: "text" };
 import formatsPage from "../../docs/formats.md" with { type: "text" };
 import functionsPage from "../../docs/functions.md" with { type: "text" };
@@ -117,6 +118,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["contributing/known-faults.md", knownFaultsPage],
   ["contributing/late-data-details.md", lateDataDetailsPage],
   ["contributing/protocol.md", protocolPage],
+  ["contributing/rare-cases.md", rareCasesPage],
   ["data-sources.md", dataSourcesPage],
   ["formats.md", formatsPage],
   ["functions.md", functionsPage],

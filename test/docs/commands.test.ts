@@ -20,7 +20,7 @@ const NAMED = new Set(
   ["README.md", ...manualPages()].flatMap((path) =>
     [...readFileSync(path, "utf8").matchAll(/^ *```[\s\S]*?^ *```$|`([^`\n]+)`/gm)]
       .map(([, command = ""]) => command)
-      // The simulator needs the repository. `known-faults.md` uses it to replay seeds that fail.
+      // The simulator needs the repository.
       .filter((command) => PROGRAMS.test(command) && !command.startsWith("./scripts/sim ")),
   ),
 );

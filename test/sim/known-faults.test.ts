@@ -1,0 +1,85 @@
+/**
+ * Seeds that meet a case in `docs/contributing/known-faults.md`, each with its arguments for
+ * `./scripts/sim` and its violations. Any other result fails, so remove a seed when its fault is fixed.
+ */
+
+import { expect, test } from "bun:test";
+
+const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violations: string[]])[] = [
+  [
+    "a member that is restored from a snapshot pages one step early",
+    "paging/misled 110008",
+    ["giveTime: chris was paged early for alpha at 2005.3"],
+  ],
+  [
+    "a lagging member repeats a level",
+    "cluster/zones 140013",
+    [
+      "A11 at 37.047 s: t1/id2@17.735=1 to t1-h0 by 1 after 1 at 28.287, which no fault explains",
+      "A11 at 43.365 s: t3/id1@16.421=3 to t3-h0 by 5 after 5 at 31.379, which no fault explains",
+    ],
+  ],
+  [
+    "a running total stays wrong after a move",
+    "reference/moves 240176 --members 2",
+    ["1 lost, 0 false, stuck: sigma-counter2-inline d", "1 lost, 0 false, stuck: sigma-counter2 d"],
+  ],
+  [
+    "a union emits points out of order after a move",
+    "reference/moves 250031 --members 3",
+    ["0 lost, 2 false: barrier-derivative3-inline a", "0 lost, 2 false: barrier-derivative3 a"],
+  ],
+  [
+    "a reply to a replaced process exceeds udp-packet-max",
+    "cluster/membership 110163",
+    ["A6 at 16.919 s, member 0: datagram of 553 bytes"],
+  ],
+  [
+    "an edit while members are down sends a false recovery",
+    "histories/random 300008 --members 3",
+    ["unwanted: changes-0 a: no point had the level of level 0 of tick 16 at 22764 ms"],
+  ],
+  [
+    "a healed partition repeats two level changes",
+    "reference/overwrites 300063 --members 2",
+    ["0 lost, 2 false: average-inline c", "0 lost, 2 false: average c"],
+  ],
+  [
+    "members that have lost different points send a false recovery",
+    "reference/outage 300033 --members 3",
+    ["0 lost, 1 false: window-inline a", "0 lost, 1 false: window a"],
+  ],
+  [
+    "a delayed receiver misses a level while a rule catches up",
+    "late-data/levels 110062",
+    [
+      "pager lacks the level of second 90 of host 15: punctual levels [C90 W130 -160 W180 -200], sent []",
+    ],
+  ],
+  [
+    "a delayed receiver misses an incident while a rule catches up",
+    "late-data/levels 140046",
+    ["after lacks the level of second 50 of host 2: punctual levels [C50 -90], sent []"],
+  ],
+  [
+    "a snoozed event without recoveries pages early",
+    "paging/stories 300020",
+    [
+      "escalateAcrossRelapses: chris lacks alpha at 508.0",
+      "escalateAlert: chris lacks alpha at 508.0",
+      "pageOnlyOpenAlerts: chris got alpha at 117.0",
+      "pageOnlyOpenAlerts: anna got alpha at 477.3",
+    ],
+  ],
+  [
+    "the assignee of a warning gets two recoveries",
+    "paging/stories 140016",
+    ["recoverOnce: ben needs no recovery of bravo at 1329.0"],
+  ],
+];
+
+test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {
+  const command = [process.execPath, `${import.meta.dir}/main.ts`, ...replay.split(" ")];
+  const output = await Bun.spawn(command).stdout.text();
+  expect(output.match(/(?<=^Violates ).*/gm)).toEqual(violations);
+});
