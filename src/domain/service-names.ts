@@ -26,6 +26,7 @@ export const SERVICES = {
   exec: { name: "Program", wakes: "unknown" },
   googlechat: { name: "Google Chat", wakes: "no" },
   hipchat: { name: "HipChat", wakes: "no" },
+  // Released versions send it time-off notifications at night too.
   jsm: { name: "Jira Service Management", wakes: "yes", ringsOnce: false, isLoud: false },
   kafka: { name: "Kafka", wakes: "unknown" },
   log: { name: "Log file", wakes: "no" },
