@@ -117,7 +117,9 @@ export class NodeTopics implements EventPublisher {
     const states = this.#context.topics.events(from, OK) ?? [];
     const putRecords = this.#deps.components.lifecycle.takeInline(from, siblings);
     // Another node may get the old topic, and its handlers must not escalate this node's alerts.
-    for (const { escalating, ...state } of states) {
+    // A peer may sync the old topic before it gets the edit. `raisedAt` is omitted, because the OK
+    // state would otherwise replace that peer's firing one.
+    for (const { escalating, raisedAt: _at, raisedBy: _by, ...state } of states) {
       if (state.level !== OK || escalating !== undefined)
         this.#context.topics.restore(from, { ...state, level: OK });
     }

@@ -40,6 +40,23 @@ test("a kill just after a script edit has renumbered an alert node does not reso
   expect(history).toMatchObject([{ receiver: `${SCRIPT}/0`, level: CRITICAL }]);
 });
 
+test.each([0, 1, 2])(
+  "an edit that renumbers an alert node resolves no alert that began while member %i was down",
+  (member) => {
+    const history = historyOf({
+      members: 3,
+      handler: { repeatMs: 60_000 },
+      levels: [...Array(10).fill(CRITICAL), ...Array(6).fill(OK), WARNING],
+      disturbances: [
+        { kind: "kill", member, atMs: 9_455, forMs: 8_190 },
+        { kind: "edit", handler: SCRIPT, atMs: 22_535, forMs: 0 },
+      ],
+      isWriteRetried: false,
+    });
+    expect(history.map(({ level }) => level)).toEqual([CRITICAL, OK, WARNING]);
+  },
+);
+
 test("a recreated handler does not send an inhibited alert, even after a restart", () => {
   const history = historyOf({
     handler: { afterMs: 1_000 },
