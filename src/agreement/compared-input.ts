@@ -19,6 +19,13 @@ interface Newest extends PointId {
   readonly hasSteppedBack?: boolean;
 }
 
+interface PeerSharing {
+  sharing: Sharing;
+  mismatches: number;
+  /** The samples of one comparison can be decided write by write, and must count only once. */
+  hasCountedMismatch: boolean;
+}
+
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class ComparedInput {
@@ -33,7 +40,7 @@ export class ComparedInput {
   lastTransfer = { atMs: NEVER, pauseMs: 0 };
   /** How long the copies of a point may take to reach all members. */
   readonly #delayMs: number;
-  readonly #peers = new Map<MemberId, { sharing: Sharing; mismatches: number }>();
+  readonly #peers = new Map<MemberId, PeerSharing>();
   /** Samples that may still arrive. */
   #awaited: Sample[] = [];
   /** The log position up to which `#awaited` was searched. */
@@ -62,6 +69,7 @@ export class ComparedInput {
 
   compare(member: MemberId, points: readonly LoggedPoint[], nowMs: number): void {
     this.#searchNewPoints(nowMs);
+    this.#peer(member).hasCountedMismatch = false;
     const samples: Sample[] = points.map((point) => ({ ...point, member }));
     this.log.search(samples);
     this.#awaited.push(...samples);
@@ -215,13 +223,18 @@ export class ComparedInput {
     if (samples.some(({ isFound }) => isFound)) {
       peer.sharing = "same";
       peer.mismatches = 0;
-    } else if (samples.some(isMismatch) && ++peer.mismatches >= MISMATCHES_MAX) {
-      peer.sharing = "other";
+    } else if (!peer.hasCountedMismatch && samples.some(isMismatch)) {
+      peer.hasCountedMismatch = true;
+      if (++peer.mismatches >= MISMATCHES_MAX) peer.sharing = "other";
     }
   }
 
-  #peer(member: MemberId): { sharing: Sharing; mismatches: number } {
-    const peer = this.#peers.get(member) ?? { sharing: "unknown", mismatches: 0 };
+  #peer(member: MemberId): PeerSharing {
+    const peer = this.#peers.get(member) ?? {
+      sharing: "unknown",
+      mismatches: 0,
+      hasCountedMismatch: false,
+    };
     this.#peers.set(member, peer);
     return peer;
   }

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { ComparedInput } from "#agreement/compared-input.ts";
 import { InputLog } from "#engine/replication/input-log.ts";
+import { seriesIdOf } from "#engine/replication/series-tallies.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { makeSeries } from "#model/series.ts";
 
@@ -26,4 +27,43 @@ test.each([
     score: sum,
   }));
   expect(inputOf([1, 2, 3]).declines(scores, 0)).toBe(isDeclined);
+});
+
+/** An input whose peer has had the same first point of these hosts. */
+function comparison(hosts: readonly string[]) {
+  const clock = new VirtualClock();
+  const log = new InputLog({ dbrps: [], measurements: new Set() }, clock, () => {});
+  const input = new ComparedInput("m", log, 10_000);
+  const seriesOf = (host) => makeSeries("db", "rp", "m", { host });
+  const write = (host, timeMs) => {
+    clock.advance(10);
+    log.push({ series: seriesOf(host), timeMs, timeNs: 0, values: [1] });
+    input.review(clock.monoMs());
+  };
+  const compare = (time) => {
+    const point = { time, arrivedMs: clock.monoMs(), score: null, isLate: false };
+    const points = hosts.map((host) => ({ ...point, series: seriesIdOf(seriesOf(host)) }));
+    input.compare("peer", points, clock.monoMs());
+  };
+  for (const host of hosts) write(host, 1);
+  compare(1);
+  return { compare, write, sharing: () => input.sharingWith("peer") };
+}
+
+test("one lost point of each of several hosts does not show that a peer gets other data", () => {
+  const hosts = ["a", "b", "c", "d"];
+  const { compare, sharing, write } = comparison(hosts);
+  compare(2);
+  for (const host of hosts) write(host, 3);
+  expect(sharing()).toBe("same");
+});
+
+test("a peer gets other data after three comparisons in a row without a common point", () => {
+  const { compare, sharing, write } = comparison(["a"]);
+  const results = [2, 4, 6].map((time) => {
+    compare(time);
+    write("a", time + 1);
+    return sharing();
+  });
+  expect(results).toEqual(["same", "same", "other"]);
 });
