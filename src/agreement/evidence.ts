@@ -3,6 +3,7 @@
 import type { InputLog, LoggedPoint } from "#engine/replication/input-log.ts";
 import type { Proposal } from "#engine/replication/ports.ts";
 import { seriesIdOf, type Tally } from "#engine/replication/series-tallies.ts";
+import type { Task } from "#engine/runtime/task.ts";
 import type { Coverage, Mark } from "./calls/check-tasks.ts";
 import { GAP_MARGIN_MS, MARKS_MAX } from "./limits.ts";
 import type { Replica } from "./replica.ts";
@@ -18,7 +19,7 @@ export function causeOf({ series }: Proposal, log: InputLog): Tally | undefined 
  */
 export function pointsBehind(
   proposal: Proposal,
-  { hasMemory, input, memoryMs }: Replica,
+  { hasMemory, input, memoryMs, task }: Replica,
   isFromPoint: boolean,
 ): readonly LoggedPoint[] {
   if (input === undefined) return [];
@@ -32,6 +33,8 @@ export function pointsBehind(
   const tallies = group.slice(-MARKS_MAX).sort((a, b) => b.position - a.position);
   // Nodes may have changed the tags, or the limit may have cut off the series.
   if (cause !== undefined && cause.arrivedMs !== tallies[0]?.arrivedMs) tallies.unshift(cause);
+  const releasing = cause && releasingSeries(task, log, cause);
+  if (releasing !== undefined && !group.includes(releasing)) tallies.splice(1, 0, releasing);
   const sinceMs = (tallies[0]?.arrivedMs ?? 0) - memoryMs;
   const points = tallies
     .slice(0, MARKS_MAX)
@@ -39,6 +42,17 @@ export function pointsBehind(
   // The log gets a whole write before the task, so newer points can hide that this one is late.
   const isHidden = own?.isLate && own.arrivedMs === cause?.arrivedMs;
   return isHidden ? [own, ...points.filter(({ series }) => series !== own.series)] : points;
+}
+
+/**
+ * Returns the series whose new point has released an earlier write's point from a union or a join.
+ * A peer that lacks this point still holds the other one, although its log shows it as evaluated.
+ */
+function releasingSeries({ pipeline }: Task, log: InputLog, cause: Tally): Tally | undefined {
+  const { last } = log;
+  if (last === undefined || last.isLate || last.arrivedMs <= cause.arrivedMs) return undefined;
+  const merges = pipeline.nodes.some(({ spec }) => spec.joinsArguments === true);
+  return merges ? log.tallies.get(last.series) : undefined;
 }
 
 /** Returns the highest timestamp that the point's series has had on this member. */
