@@ -45,8 +45,9 @@ async function shrink(story, rule) {
   const attempt = async (smaller) => {
     if (smaller.actions[0]?.at === undefined || formatStory(smaller) === formatStory(smallest))
       return;
-    const run = await play(smaller);
-    if (violationsOf(smaller, run).some((text) => text.startsWith(rule))) smallest = smaller;
+    // An action can depend on one that was dropped, as a restore does on its snapshot.
+    const run = await play(smaller).catch(() => undefined);
+    if (run && violationsOf(smaller, run).some((text) => text.startsWith(rule))) smallest = smaller;
   };
   if (!story.setup.health && !story.actions.some(({ kind }) => kind === "snapshot"))
     await attempt({ ...story, setup: { ...story.setup, members: 1, owners: 1 } });

@@ -10,6 +10,9 @@ import { unpunctualHistories } from "./punctuality.ts";
 /** Receivers must hear of an incident of this length, whatever the faults. */
 const LASTING_MS = 20_000;
 
+/** Members notice within this time that a network partition has ended. */
+const RECONNECT_MS = 1_000;
+
 /** A history that differs from the reference server's. */
 export interface Difference {
   /** The numbers of level changes that are missing, and that did not happen. */
@@ -122,7 +125,8 @@ function countMissing(wanted: readonly number[], got: readonly number[]): number
 function withoutRepeats(history: readonly Notification[], { faults }: Plan): Notification[] {
   const isPartitioned = (ms) =>
     faults.some(
-      ({ kind, atMs, forMs }) => kind === "partition" && atMs <= ms && ms <= atMs + forMs,
+      ({ kind, atMs, forMs }) =>
+        kind === "partition" && atMs <= ms && ms <= atMs + forMs + RECONNECT_MS,
     );
   return history.filter(
     (one, i) =>

@@ -15,13 +15,19 @@ import { unpunctualHistories } from "./punctuality.ts";
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
 
-const hasException = (plan: Plan): boolean =>
-  plan.tasks.some((task) => excusedPeriods(plan, task, "a").length > 0);
+const MOVE_BESIDE_SILENT_MEMBER =
+  "a host moves just after a member of its old partition has stopped responding";
+
+const exceptionsOf = (plan: Plan): string[] =>
+  plan.tasks.flatMap((task) => excusedPeriods(plan, task, "a").map(({ name }) => name));
+const hasException = (plan: Plan): boolean => exceptionsOf(plan).length > 0;
 
 test.each(
   repeats([
     ["no member gets every point on time", laggingPlan(7011, 3)],
     ["every member has lost points, and one loses more", ORDER_PLANS.outage(7011, 2)],
+    ["every member has lost points, and one loses more", ORDER_PLANS.outage(300033, 3)],
+    [MOVE_BESIDE_SILENT_MEMBER, movesPlan(250031, 3)],
     ["a member loses points while it is cut off from the others", ORDER_PLANS.clocks(110013, 2)],
     ["a sender's timestamps go back while a member lacks points", ORDER_PLANS.overwrites(7021, 2)],
     ["a removed partition takes the phase of a window or a sample with it", movesPlan(220017, 2)],
@@ -34,12 +40,14 @@ test.each(
 });
 
 test("no exception applies while members fail one at a time", () => {
-  const plans = SEEDS.flatMap((seed) => [
-    randomPlan(seed, 2),
-    fleetPlan(seed, 2),
-    movesPlan(3 * seed + 2, 2),
-  ]);
+  const plans = SEEDS.flatMap((seed) => [randomPlan(seed, 2), fleetPlan(seed, 2)]);
   expect(plans.filter(hasException).map(({ seed }) => seed)).toEqual([]);
+});
+
+test("hosts that move while members fail one at a time have one exception, which is rare", () => {
+  const plans = SEEDS.map((seed) => movesPlan(3 * seed + 2, 2)).filter(hasException);
+  expect([...new Set(plans.flatMap(exceptionsOf))]).toEqual([MOVE_BESIDE_SILENT_MEMBER]);
+  expect(plans.length).toBeLessThan(10);
 });
 
 test("most backlog plans keep a member that gets every point on time, and some do not", () => {

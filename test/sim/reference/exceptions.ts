@@ -15,6 +15,12 @@ export interface Period {
 /** No generated rule of a plan with partitions needs more data to forget a gap. */
 const MEMORY_MS = 100_000;
 
+/** Members stop asking a peer that has not responded for this long. */
+const SILENT_MS = 5_000;
+
+/** The copies of a write reach all members within this time, and a member starts within it. */
+const WRITE_MS = 100;
+
 const DOWN = ["kill", "restart", "power off", "pause", "unplug"];
 const LOSING = [...DOWN, "no data", "lost write"];
 const LAGGING = ["trickle", "starve"];
@@ -33,7 +39,13 @@ const EXCEPTIONS: Record<string, (plan: Plan, task: TaskPlan, host: string) => P
   // Members do not copy each other's state then, so a window that misses its end keeps another phase.
   "every member has lost points, and one loses more"(plan, { script }) {
     if (!plan.gets || plan.partitionOf || !script.includes("|window()")) return [];
-    const losses = faultsOf(plan, ["no data", "lost write", "pause", "unplug"]);
+    const every = Number(/\.every\((\d+)s\)/.exec(script)?.[1]);
+    const losses = [
+      ...faultsOf(plan, ["no data", "lost write", "pause", "unplug"]),
+      ...faultsOf(plan, ["kill", "restart", "power off"]).filter((one) =>
+        missesWindowEnd(one, every),
+      ),
+    ];
     return losses.map(({ atMs }) => ({ fromMs: atMs, toMs: Infinity }));
   },
 
@@ -47,7 +59,7 @@ const EXCEPTIONS: Record<string, (plan: Plan, task: TaskPlan, host: string) => P
   "a sender's timestamps go back while a member lacks points"(plan, _task, host) {
     if (!plan.sends) return [];
     const times = Array.from({ length: plan.seconds }, (_, second) =>
-      sentBy(plan, host, second).map(({ time }) => ({ time, atMs: 1_000 * second + 500 })),
+      sentBy(plan, host, second).map(({ time }) => ({ time, atMs: writeMs(second) })),
     ).flat();
     const steps = times.filter(({ time }, i) => time <= times[i - 1]?.time);
     return faultsOf(plan, LOSING).flatMap((fault) => {
@@ -68,6 +80,19 @@ const EXCEPTIONS: Record<string, (plan: Plan, task: TaskPlan, host: string) => P
           1_000 * one > removal.atMs && plan.valueAt(host, one) !== plan.valueAt(host, one - 1),
       )
       .map((one) => ({ fromMs: 1_000 * one, toMs: 1_000 * one + MEMORY_MS }));
+  },
+
+  // The host's points wait for that member's response, while the other hosts advance the union.
+  "a host moves just after a member of its old partition has stopped responding"(plan, task, host) {
+    if (!plan.partitionOf || !task.script.includes("|union(")) return [];
+    return faultsOf(plan, ["power off", "pause"]).flatMap(({ atMs, member }) =>
+      secondsOf(plan)
+        .filter((one) => plan.gets(member, host, one - 1) && !plan.gets(member, host, one))
+        .map((one) => ({ fromMs: writeMs(one), toMs: writeMs(one) + MEMORY_MS }))
+        .filter(({ fromMs }) =>
+          includes({ fromMs: atMs - WRITE_MS, toMs: atMs + SILENT_MS }, fromMs),
+        ),
+    );
   },
 
   "a host pauses while its members cannot reach another partition"(plan, _task, host) {
@@ -113,6 +138,16 @@ function faultsOf({ faults }: Plan, kinds: readonly string[], member?: number): 
 
 function secondsOf({ seconds }: Plan): number[] {
   return Array.from({ length: seconds }, (_, second) => second);
+}
+
+function writeMs(second: number): number {
+  return 1_000 * second + 500;
+}
+
+/** True if the member starts during the write that ends a window, which its donor may not have yet. */
+function missesWindowEnd({ atMs, forMs }: Fault, everySeconds: number): boolean {
+  const second = Math.floor((atMs + forMs) / 1_000);
+  return second % everySeconds === 0 && Math.abs(atMs + forMs - writeMs(second)) < WRITE_MS;
 }
 
 function periodOf({ atMs, forMs }: Fault): Period {
