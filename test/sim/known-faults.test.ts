@@ -20,34 +20,17 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     ],
   ],
   [
-    "a running total stays wrong after a move",
-    "reference/moves 240176 --members 2",
-    ["1 lost, 0 false, stuck: sigma-counter2-inline d", "1 lost, 0 false, stuck: sigma-counter2 d"],
-  ],
-  [
-    "a union emits points out of order after a move",
-    "reference/moves 250031 --members 3",
-    ["0 lost, 2 false: barrier-derivative3-inline a", "0 lost, 2 false: barrier-derivative3 a"],
+    "a member's first event is older than a peer's last one, and is taken for a slow clock",
+    "cluster/zones 300044",
+    [
+      "A11 at 30.107 s: t4/id6@6.893=1 to t4-h0 by 4 after 4 at 14.662, which no fault explains",
+      "A11 at 30.107 s: t4/id6@6.893=1 to t4-h1 by 4 after 4 at 14.662, which no fault explains",
+    ],
   ],
   [
     "a reply to a replaced process exceeds udp-packet-max",
     "cluster/membership 110163",
     ["A6 at 16.919 s, member 0: datagram of 553 bytes"],
-  ],
-  [
-    "an edit while members are down sends a false recovery",
-    "histories/random 300008 --members 3",
-    ["unwanted: changes-0 a: no point had the level of level 0 of tick 16 at 22764 ms"],
-  ],
-  [
-    "a healed partition repeats two level changes",
-    "reference/overwrites 300063 --members 2",
-    ["0 lost, 2 false: average-inline c", "0 lost, 2 false: average c"],
-  ],
-  [
-    "members that have lost different points send a false recovery",
-    "reference/outage 300033 --members 3",
-    ["0 lost, 1 false: window-inline a", "0 lost, 1 false: window a"],
   ],
   [
     "a delayed receiver misses a level while a rule catches up",
@@ -75,6 +58,19 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "the assignee of a warning gets two recoveries",
     "paging/stories 140016",
     ["recoverOnce: ben needs no recovery of bravo at 1329.0"],
+  ],
+  [
+    "a fallback that got a whole group is paged again at another alert's turn",
+    "paging/stories 300040",
+    ["pageOnce: pagerduty was paged again for alpha,bravo at 1509.3"],
+  ],
+  [
+    "an event without recoveries recurs in a policy that repeats, and pages twice",
+    "paging/stories 300043",
+    [
+      "pageOnce: anna was paged again for alpha at 2046.4",
+      "pageOnce: ben was paged again for alpha at 2226.7",
+    ],
   ],
 ];
 
