@@ -255,4 +255,5 @@ export const MOVED_ANCHORS: ReadonlyMap<string, string> = new Map([
   ["production.md#plan-for-a-year", "performance.md#plan-for-a-year"],
   ["limits.md#memory-per-series", "performance.md#memory-per-series"],
   ["limits.md#overload", "contributing/late-data-details.md#during-an-overload"],
+  ["on-call.md#get-fewer-pages-in-an-outage", "noise.md#get-fewer-pages-in-an-outage"],
 ]);

@@ -75,6 +75,7 @@ import tricklePage from "../../docs/nodes/trickle.md" with { type: "text" };
 import unionPage from "../../docs/nodes/union.md" with { type: "text" };
 import wherePage from "../../docs/nodes/where.md" with { type: "text" };
 import windowPage from "../../docs/nodes/window.md" with { type: "text" };
+import noisePage from "../../docs/noise.md" with { type: "text" };
 import notificationsPage from "../../docs/notifications.md" with { type: "text" };
 import onCallPage from "../../docs/on-call.md" with { type: "text" };
 import operationsPage from "../../docs/operations.md" with { type: "text" };
@@ -82,6 +83,7 @@ import pagingPage from "../../docs/paging.md" with { type: "text" };
 import partitionsPage from "../../docs/partitions.md" with { type: "text" };
 import performancePage from "../../docs/performance.md" with { type: "text" };
 import productionPage from "../../docs/production.md" with { type: "text" };
+import publicRulesPage from "../../docs/public-rules.md" with { type: "text" };
 import readmePage from "../../docs/README.md" with { type: "text" };
 import readinessPage from "../../docs/readiness.md" with { type: "text" };
 import recipesPage from "../../docs/recipes.md" with { type: "text" };
@@ -169,6 +171,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["nodes/union.md", unionPage],
   ["nodes/where.md", wherePage],
   ["nodes/window.md", windowPage],
+  ["noise.md", noisePage],
   ["notifications.md", notificationsPage],
   ["on-call.md", onCallPage],
   ["operations.md", operationsPage],
@@ -176,6 +179,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["partitions.md", partitionsPage],
   ["performance.md", performancePage],
   ["production.md", productionPage],
+  ["public-rules.md", publicRulesPage],
   ["README.md", readmePage],
   ["readiness.md", readinessPage],
   ["recipes.md", recipesPage],

@@ -34,6 +34,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench aged": "takes minutes to generate a year of history",
   "./scripts/bench --only fleet-long --rounds 1": "takes half an hour and three gigabytes",
   "./scripts/test": "is what runs this",
+  "./scripts/test --quick": "runs a part of what ./scripts/test does",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
   "docker run -p 9092:9092 -e KAPACITOR_DEFAULTS=1.10 -v kapacitor:/var/lib/kapacitor kapacitor":
     "wants an engine that may make control groups; test/packages/hosts.test.ts runs the image's root",

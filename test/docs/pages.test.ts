@@ -22,6 +22,22 @@ const EARLIER: Readonly<Record<string, readonly string[]>> = {
   "docs/teams.md": ["docs/getting-started.md", "docs/on-call.md"],
 };
 
+/** What a page expects its reader to have. The rule file stands in for a clone of the collection. */
+const PREREQUISITES: Readonly<Record<string, string>> = {
+  "docs/public-rules.md": `
+\`\`\`yaml awesome-prometheus-alerts/dist/rules/host-and-hardware/node-exporter.yml
+groups:
+  - name: NodeExporter
+    rules: [{alert: HostOutOfMemory, expr: up == 0}]
+\`\`\`
+
+\`\`\`console
+$ kapacitord init -prometheus http://localhost:9090 -starter alerts -routes -notify slack=https://hooks.slack.com/OPS
+…
+\`\`\`
+`,
+};
+
 /** Marks the text for one data source, up to the next marker or heading. */
 const FOR_SOURCE = /^<!-- from: (\w+) -->\n[\s\S]*?(?=^<!-- from: |^## )/gm;
 
@@ -30,7 +46,7 @@ function textOf(path: string, source: string): string {
   const steps = (EARLIER[path] ?? []).map(
     (earlier) => readFileSync(earlier, "utf8").split("The tutorial continues")[0],
   );
-  return [...steps, readFileSync(path, "utf8")]
+  return [...steps, PREREQUISITES[path] ?? "", readFileSync(path, "utf8")]
     .join("\n")
     .replace(FOR_SOURCE, (part, only) => (only === source ? part : ""));
 }

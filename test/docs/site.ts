@@ -50,6 +50,12 @@ const PROGRAMS = (directory: string) => ({
   apt: "#!/bin/sh\necho Setting up kapacitor\nexec systemctl restart kapacitor\n",
 });
 
+/** A reload needs the master process. */
+const NGINX = nginxConfig("/var/log", "include /etc/nginx/conf.d/*.conf;").replace(
+  "master_process off;",
+  "master_process on;",
+);
+
 /** What each host has before the guide begins. */
 const FILES = {
   "etc/nsswitch.conf": "hosts: files\n",
@@ -58,7 +64,7 @@ const FILES = {
     .join(""),
   "etc/group": "root:x:0:\nkapacitor:x:901:\nprometheus:x:902:\nnogroup:x:903:\n",
   "etc/ssl/openssl.cnf": readFileSync("/etc/ssl/openssl.cnf", "utf8"),
-  "etc/nginx/nginx.conf": `daemon off;\n${nginxConfig("/var/log", "include /etc/nginx/conf.d/*.conf;")}`,
+  "etc/nginx/nginx.conf": `daemon off;\n${NGINX}`,
   "etc/influxdb/influxdb.conf": `reporting-disabled = true
 [meta]\ndir = "/var/lib/influxdb/meta"
 [data]\ndir = "/var/lib/influxdb/data"\nwal-dir = "/var/lib/influxdb/wal"
