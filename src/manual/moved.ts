@@ -256,4 +256,6 @@ export const MOVED_ANCHORS: ReadonlyMap<string, string> = new Map([
   ["limits.md#memory-per-series", "performance.md#memory-per-series"],
   ["limits.md#overload", "contributing/late-data-details.md#during-an-overload"],
   ["on-call.md#get-fewer-pages-in-an-outage", "noise.md#get-fewer-pages-in-an-outage"],
+  ["performance.md#measured-overload", "contributing/measurements.md#measured-overload"],
+  ["performance.md#web-ui", "contributing/measurements.md#web-ui"],
 ]);

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { openApiDocument } from "#api/openapi.ts";
 import { API_LEVEL } from "#daemon/process/version.ts";
-import { anchored, code, prose, table } from "./markdown.ts";
+import { anchored, code, table } from "./markdown.ts";
 
 const DOCUMENT = "docs/openapi.json";
 
@@ -21,13 +21,13 @@ export function apiIndex(): string {
     const rows = Object.entries(paths).flatMap(([path, methods]) =>
       Object.entries(methods)
         .filter(([, operation]) => operation.tags.includes(name))
-        .map(([method, { summary }]) => {
+        .map(([method, { operationId }]) => {
           const title = `${method.toUpperCase()} ${path.replace("/kapacitor/v1/", "/")}`;
-          return [anchored(title, code(title)), prose(firstSentence(summary))];
+          return [anchored(title, code(title)), code(operationId)];
         }),
     );
     // Without the suffix, `kapacitor help` would show these sections in place of the guides.
-    return [`## ${name} API`, table(["Operation", "Purpose"], rows)];
+    return [`## ${name} API`, table(["Operation", "Operation ID"], rows)];
   });
   const schemas = Object.keys(components.schemas)
     .toSorted()
@@ -39,5 +39,3 @@ export function apiIndex(): string {
     schemas.join(",\n"),
   ].join("\n\n");
 }
-
-const firstSentence = (text: string): string => text.replace(/(?<=\.) [A-Z`].*/s, "");
