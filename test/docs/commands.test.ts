@@ -82,7 +82,7 @@ function isNameOnly(command: string): boolean {
   );
 }
 
-const USAGES = COMMANDS.flatMap((command) => synopsisOf(command).match(/kapacitor .*/g));
+const USAGES = COMMANDS.flatMap((command) => synopsisOf(command).match(/kapacitor.*/g));
 
 /** The files that the commands read. */
 const FILES = `

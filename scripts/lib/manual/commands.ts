@@ -11,10 +11,10 @@ export function commandIndex(): string {
     "## kapacitor",
     commandTable(COMMANDS, (name) => anchored(name, code(name))),
     "## kapacitorctl",
-    "`kapacitorctl` manages a cluster. `kapacitorctl help COMMAND` shows the options of a command.",
+    "`kapacitorctl` manages a cluster. To see the options of a command, run `kapacitorctl help member`, for example.",
     commandTable(CTL_COMMANDS, code),
     "## kapacitord",
-    "`kapacitord` is the server. `kapacitord help COMMAND` shows the options of a command.",
+    "`kapacitord` is the server. Each of its commands shows its options with `-help`.",
     commandTable(DAEMON_COMMANDS, code),
   ].join("\n\n");
 }
