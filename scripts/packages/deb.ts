@@ -38,9 +38,9 @@ Installed-Size: ${kilobytes}
 Depends: libc6 (>= 2.17), passwd
 Section: admin
 Priority: optional
-Description: alerting on time series, highly available
- Watches what InfluxDB and others write, and tells people. A drop-in for
- Kapacitor 1.x with clustering; installed over it, it takes its data over.
+Description: highly available alerting and on-call for InfluxDB and Prometheus
+ Evaluates alerting rules, routes notifications, and pages the people on call.
+ It replaces InfluxData Kapacitor 1.x, and migrates its data.
 `,
   );
   writeFileSync(join(control, "conffiles"), "/etc/logrotate.d/kapacitor\n");

@@ -28,7 +28,7 @@ Name: kapacitor
 Epoch: ${EPOCH}
 Version: ${version}
 Release: 1
-Summary: Alerting on time series, highly available
+Summary: Highly available alerting and on-call for InfluxDB and Prometheus
 License: MIT
 AutoReqProv: no
 Requires: /bin/sh
@@ -36,8 +36,8 @@ Requires(post): shadow-utils
 Requires: glibc >= 2.17
 
 %description
-Watches what InfluxDB and others write, and tells people. A drop-in for Kapacitor 1.x with clustering; installed over it,
-it takes its data over.
+Evaluates alerting rules, routes notifications, and pages the people on call.
+It replaces InfluxData Kapacitor 1.x, and migrates its data.
 
 %install
 cp -a ${root}/. %{buildroot}/
