@@ -12,10 +12,23 @@ type ServiceFacts = Waking & {
   readonly button?: number;
 };
 
-/** `unknown` may forward to a pager, as a webhook does. `ringsOnce` means that it never escalates. */
+/** `unknown` may forward to a pager, as a webhook does. */
 type Waking =
-  | { readonly wakes: "no" | "unknown"; readonly ringsOnce?: never }
-  | { readonly wakes: "yes" | "if called"; readonly ringsOnce: boolean };
+  | { readonly wakes: "no" | "unknown"; readonly ringsOnce?: never; readonly phone?: never }
+  | {
+      readonly wakes: "yes" | "if called";
+      /** False if the service itself repeats or escalates a page that nobody acknowledges. */
+      readonly ringsOnce: boolean;
+      /** The options that decide whose phone rings. */
+      readonly phone: readonly string[];
+    };
+
+const OPSGENIE = {
+  wakes: "yes",
+  ringsOnce: false,
+  phone: ["teams-list", "recipients-list"],
+} as const;
+const PAGERDUTY = { wakes: "yes", ringsOnce: false, hasAcks: true } as const;
 
 /** `pagerduty2` precedes `pagerduty`, so that its digit is not read as the position in a script. */
 export const SERVICES = {
@@ -27,22 +40,23 @@ export const SERVICES = {
   googlechat: { name: "Google Chat", wakes: "no" },
   hipchat: { name: "HipChat", wakes: "no" },
   // Released versions send it time-off notifications at night too.
-  jsm: { name: "Jira Service Management", wakes: "yes", ringsOnce: false, isLoud: false },
+  jsm: { name: "Jira Service Management", ...OPSGENIE, isLoud: false },
   kafka: { name: "Kafka", wakes: "unknown" },
   log: { name: "Log file", wakes: "no" },
   mattermost: { name: "Mattermost", wakes: "no" },
   mqtt: { name: "MQTT", wakes: "unknown" },
-  ntfy: { name: "ntfy", wakes: "yes", ringsOnce: true, label: "push", button: 1 },
+  ntfy: { name: "ntfy", wakes: "yes", ringsOnce: true, phone: ["topic"], label: "push", button: 1 },
   oncall: { name: "On-call rota", wakes: "unknown" },
-  opsgenie2: { name: "Opsgenie", wakes: "yes", ringsOnce: false },
-  opsgenie: { name: "Opsgenie (API v1)", wakes: "yes", ringsOnce: false, hasAcks: true },
-  pagerduty2: { name: "PagerDuty", wakes: "yes", ringsOnce: false, hasAcks: true },
-  pagerduty: { name: "PagerDuty (API v1)", wakes: "yes", ringsOnce: false, hasAcks: true },
+  opsgenie2: { name: "Opsgenie", ...OPSGENIE },
+  opsgenie: { name: "Opsgenie (API v1)", ...OPSGENIE, hasAcks: true },
+  pagerduty2: { name: "PagerDuty", ...PAGERDUTY, phone: ["routing-key"] },
+  pagerduty: { name: "PagerDuty (API v1)", ...PAGERDUTY, phone: ["service-key"] },
   post: { name: "Webhook", wakes: "unknown" },
   pushover: {
     name: "Pushover",
     wakes: "yes",
     ringsOnce: true,
+    phone: ["user-key", "device"],
     hasAcks: true,
     label: "push",
     button: 2,
@@ -58,8 +72,8 @@ export const SERVICES = {
   tcp: { name: "TCP", wakes: "unknown" },
   teams: { name: "Microsoft Teams", wakes: "no", label: "Teams", button: 8 },
   telegram: { name: "Telegram", wakes: "no", button: 6 },
-  twilio: { name: "Twilio", wakes: "if called", ringsOnce: true, button: 3 },
-  victorops: { name: "VictorOps", wakes: "yes", ringsOnce: false },
+  twilio: { name: "Twilio", wakes: "if called", ringsOnce: true, phone: ["call"], button: 3 },
+  victorops: { name: "VictorOps", wakes: "yes", ringsOnce: false, phone: ["routing-key"] },
   webex: { name: "Webex", wakes: "no" },
   zenoss: { name: "Zenoss", wakes: "unknown" },
   aggregate: { name: "Aggregate", wakes: "unknown" },
@@ -71,7 +85,7 @@ export type ServiceKind = keyof typeof SERVICES;
 /** The integrations of `alertmanager.yml` whose type is not a key of `SERVICES`. */
 export const OTHER_INTEGRATIONS: Readonly<Record<string, ServiceFacts>> = {
   email: SERVICES.smtp,
-  incidentio: { name: "incident.io", wakes: "yes", ringsOnce: false },
+  incidentio: { name: "incident.io", wakes: "yes", ringsOnce: false, phone: [] },
   jira: { name: "Jira", wakes: "no" },
   msteams: SERVICES.teams,
   msteamsv2: SERVICES.teams,

@@ -11,9 +11,6 @@ import type { Note } from "./outcome.ts";
 /** Returns the contact methods that ring for a person's critical alerts. */
 export type RingingMethods = (who: string) => PersonDefinition["ways"];
 
-/** The options that decide whose phone rings, without hyphens and in lower case. */
-const ADDRESS_OPTIONS = /^(topic|userkey|device|call|routingkey|servicekey|teams|recipients)$/;
-
 export function ringsOnce(service: Service): boolean {
   const isAlarm = Boolean(Object(service.options).emergency);
   return wakesOf(service) === "yes" && factsOf(service.kind)?.ringsOnce === true && !isAlarm;
@@ -84,10 +81,11 @@ function sharedPhones(turns: Turns, methodsOf: RingingMethods): readonly [string
   return pairs;
 }
 
-function addressOf({ kind, options }: Service): string {
+/** Equal for contact methods that ring the same phone. */
+export function addressOf({ kind, options }: Service): string {
   const parts = Object.entries(options ?? {})
-    .map(([name, value]) => [name.toLowerCase().replaceAll("-", ""), String(value)] as const)
-    .filter(([name]) => ADDRESS_OPTIONS.test(name))
+    .map(([name, value]) => [name.toLowerCase(), String(value)] as const)
+    .filter(([name]) => factsOf(kind)?.phone?.includes(name))
     .map(([name, value]) => `${name}=${name === "call" ? value.replace(/\D/g, "") : value}`);
   return JSON.stringify([kind, ...parts.sort()]);
 }

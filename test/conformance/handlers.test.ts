@@ -11,6 +11,7 @@ import { RECEIVER_TYPES } from "#alertmanager/receivers/registry.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { factsOf, isServiceKind, OTHER_INTEGRATIONS, SERVICES } from "#domain/service-names.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { addressOf } from "#readiness/escalations.ts";
 import {
   CRITICAL_EVENT,
   configFor,
@@ -171,6 +172,20 @@ describe("registry", () => {
     const forwarding = HANDLER_KINDS.filter(({ forwardsAcks }) => forwardsAcks);
     expect(forwarding.map(({ kind }) => kind).filter((kind) => !factsOf(kind).hasAcks)).toEqual([]);
   });
+
+  test.each(Object.entries(SERVICES).filter(([, { phone }]) => phone))(
+    "Readiness tells two people's phones apart by the options in `phone` of %s",
+    (kind, { phone }) => {
+      const { options } = HANDLER_KINDS.find((one) => one.kind === kind);
+      expect(phone).not.toEqual([]);
+      for (const name of phone) {
+        expect(Object.keys(options.properties)).toContain(name);
+        const address = (value, other) => addressOf({ kind, options: { [name]: value, other } });
+        expect(address("1")).not.toBe(address("2"));
+        expect(address("1", "a")).toBe(address("1", "b"));
+      }
+    },
+  );
 
   test("docs/readiness.md names each service that wakes", () => {
     const [row] = readFileSync("docs/readiness.md", "utf8").match(/^\| Wakes \|.*/m);
