@@ -12,7 +12,9 @@ import { settingsText } from "./settings-text.ts";
 export function oncallOf(kind: "person" | "rota", given: JsonRecord): Definition {
   const id = String(given["id"] ?? "");
   const nonDefault = Object.fromEntries(
-    Object.entries(given).filter(([key, value]) => !isDefault(key, value, id)),
+    Object.entries(given)
+      .filter(([key, value]) => !isDefault(key, value, id))
+      .map(([key, value]) => [key, trimmed(key, value)]),
   );
   const body = {
     ...nonDefault,
@@ -51,6 +53,12 @@ const KEY_ORDER = [
   "ways",
   "away",
 ];
+
+/** `readRota` trims these, such as the line break that ends a block of YAML. */
+function trimmed(key: string, value: unknown): unknown {
+  const isTrimmed = ["turn", "start", "from", "until"].includes(key);
+  return isTrimmed && typeof value === "string" ? value.trim() : value;
+}
 
 function isDefault(key: string, value: unknown, id: string): boolean {
   if (value === null || value === undefined) return true;

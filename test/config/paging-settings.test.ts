@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import { loadConfig } from "#config/load.ts";
 import { changedSettings, pagingSettings } from "#config/paging-settings.ts";
-import { RECOMMENDED, sectionsText } from "#config/recommended.ts";
+import { impliedSettings, RECOMMENDED, sectionsText } from "#config/recommended.ts";
 
 const settingsOf = (text: string) =>
   pagingSettings(
@@ -29,6 +30,15 @@ test("every recommended setting is named when it is missing", () => {
   const found = changes(text, "");
   expect(found.map((one) => one.split(" ")[1]).sort()).toEqual(keys.sort());
   expect(found).toContain('[alert] route-topics = [] (was ["*"])');
+});
+
+test("docs/upgrading.md names each setting that a value of `defaults` after 1.8 turns on", () => {
+  const keysOf = (sections) => sectionsText(sections).match(/(?<=^ +)[\w-]+(?= = )/gm);
+  const earlier = keysOf(impliedSettings("1.8"));
+  const added = keysOf(RECOMMENDED).filter((key) => !earlier.includes(key));
+  const page = readFileSync("docs/upgrading.md", "utf8");
+  expect(added).toContain("critical-kafka-alerts");
+  expect(added.filter((key) => !page.includes(`\`${key}\``))).toEqual([]);
 });
 
 test("equal settings show no difference, regardless of their spelling and the host", () => {

@@ -84,8 +84,14 @@ describe.each(FIELDS)("%s", (field) => {
     );
   });
 
-  test("an empty value in a file matches what the server saves, so `apply` sees no change", () => {
-    const files = [null, [], "", false, 0].map((empty) => ({ ...ROTA, [field]: empty }));
+  test("`readRota` limits its size", () => {
+    const [own, long] = [ROTA[field], "a".repeat(200_000)];
+    expect(readRota({ ...ROTA, [field]: Array.isArray(own) ? [long] : long }).ok).toBe(false);
+  });
+
+  test("an empty or padded value in a file matches what the server saves, so `apply` sees no change", () => {
+    const padded = typeof ROTA[field] === "string" ? [`${ROTA[field]}\n`, ` ${ROTA[field]}`] : [];
+    const files = [null, [], "", false, 0, ...padded].map((value) => ({ ...ROTA, [field]: value }));
     const accepted = [ROTA, ...files].filter((file) => readRota(file).ok);
     for (const file of accepted)
       expect(oncallOf("rota", file).body).toEqual(oncallOf("rota", readRota(file).value).body);
