@@ -206,6 +206,13 @@ export class SenderTable {
     return this.#replicas.readersOf(input).flatMap((id) => this.task(id) ?? []);
   }
 
+  /** How complete the sender's state is. It is 0 if a task lacks points that the scores include. */
+  scoreOf({ input, tallies }: Sender, nowMs: number): number {
+    const replicas = this.#replicas.readersOf(input).flatMap((id) => this.#replicas.get(id) ?? []);
+    if (replicas.some((one) => one.hasMemory && one.isOutdated(nowMs))) return 0;
+    return tallies.reduce((total, { offset, sum }) => total + sum + offset, 0);
+  }
+
   /** A hand-over that is still in progress then changes no task. */
   close(): void {
     this.#isClosed = true;
