@@ -29,6 +29,8 @@ export interface PastOutcomes {
   readonly byHandler: ReadonlyMap<string, Readonly<PastOutcome>>;
   /** What a person had done that kept further pages back until the recovery. */
   readonly handled?: "acknowledged" | "silenced" | undefined;
+  /** True if the trace has only one firing level, so that no step is another level's recovery. */
+  readonly hasOneLevel?: boolean;
 }
 
 export interface LocalHistory extends HistoryReads {
@@ -38,7 +40,9 @@ export interface LocalHistory extends HistoryReads {
 
 /** For a firing alert, and for any alert if the history is turned off. */
 export function tracedOutcomes(evaluations: readonly TraceEvaluation[]): PastOutcomes {
-  return { byHandler: outcomesIn(evaluations.slice(startOfLastFiring(evaluations))) };
+  const levels = new Set(evaluations.flatMap(({ level }) => (level === OK ? [] : level)));
+  const byHandler = outcomesIn(evaluations.slice(startOfLastFiring(evaluations)));
+  return { byHandler, hasOneLevel: levels.size === 1 };
 }
 
 /**

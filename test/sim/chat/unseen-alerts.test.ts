@@ -235,6 +235,27 @@ test.each(
   60_000,
 );
 
+test.each(repeats(["one server", "three members"]))(
+  "a link covers an alert that only a channel has got, before its own group inhibited it (%s)",
+  async (setup) => {
+    const routes = MUTING_ROUTES.replace("[alertname]", "[site]")
+      .replace("alertname = disk], receiver", "host =~ db.], receiver")
+      .replace("next: 3m", "after: 5m");
+    using site = new ChatSite(1, setup === "three members" ? 3 : 1, routes);
+    site.raise("disk", CRITICAL, ...hosts(3));
+    await site.pass(10_000);
+    site.raise("outage", CRITICAL, "db2");
+    site.raise("outage", CRITICAL, "db3");
+    site.raise("disk", CRITICAL, "db3");
+    await site.pass(40_000);
+    expect(site.mutedUnsent()).toEqual(["disk-db3"]);
+    if (setup !== "one server") return;
+    // The trace is only in memory, and an alert counts as unsent if nobody knows.
+    await site.restart(0);
+    expect(site.mutedUnsent()).toEqual(["disk-db2", "disk-db3"]);
+  },
+);
+
 test("a button skips a warning of its message that has become critical during a silence", async () => {
   using site = new ChatSite(1, 1, ROUTES);
   site.raise("disk", WARNING, ...hosts(3));
