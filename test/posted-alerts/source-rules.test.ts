@@ -306,6 +306,7 @@ test.each([-2 * 86_400, 3_600])(
 
 describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
   const FEED = { id: "feed", name: "Shop", resolved: "{{ .up }}", time: "{{ .at }}" };
+  const warn = (second) => ({ up: false, second, severity: "warning" });
   const [down, up] = [false, true].map((up) => (second) => ({ up, second }));
 
   /** Posts each request, with times relative to the first one. Returns the pages and the state. */
@@ -315,8 +316,10 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
     let pages = 0;
     for (const request of requests) {
       site.post(
-        [request].flat().map(({ up, second, at = `${start + second}` }) => ({ up, at })),
-        FEED,
+        [request].flat().map(({ up, second, severity = "critical", at = `${start + second}` }) => {
+          return { up, at, severity };
+        }),
+        { ...FEED, severity: "{{ .severity }}" },
       );
       pages += site.pagesAfter(10);
     }
@@ -328,6 +331,8 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
     ["a list of past events, newest first", [up(-42 * DAY), history, history], 1, "firing"],
     ["a list of past events, oldest first", [history.toReversed()], 1, "firing"],
     ["past events, one in each request", [...history, up(-43 * DAY + 60)], 1, "firing"],
+    ["a list with a warning after a critical message", [[down(-20), warn(-10)]], 1, "firing"],
+    ["a list with a warning after an outage", [[down(-30), up(-20), warn(-10)]], 0, "firing"],
     ["a list whose outage ended long ago", [history.slice(1)], 0, "resolved"],
     ["a list with a recovery next year", [[down(0), up(YEAR)]], 1, "firing"],
     ["a list with a recovery 10 hours ahead", [[up(10 * HOUR), down(0)]], 1, "firing"],
@@ -344,6 +349,13 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
     ["a list with an outage next year", [[down(YEAR), up(0)]], 1, "firing"],
     ["a list from a clock that is a year ahead", [[up(YEAR), down(YEAR - 60)]], 0, "resolved"],
     ["a clock that is reset in an outage", [down(0), up(-YEAR)], 1, "firing"],
+    ["a clock that restarts in 2000 during an outage", [down(0), up(-27 * YEAR)], 1, "resolved"],
+    [
+      "an outage after a clock has restarted in 2000",
+      [down(0), up(-27 * YEAR), down(600 - 27 * YEAR)],
+      2,
+      "firing",
+    ],
     [
       "a clock that is reset between outages",
       [down(0), up(10), down(-YEAR), up(60 - YEAR)],

@@ -15,26 +15,42 @@ const ZONE_AHEAD_MS = 14 * HOUR_MS;
 /** Less than the hour by which a local time goes back in autumn. */
 const RETRY_DELAY_MS = 45 * MINUTE_MS;
 
+/** No recovery is this late. A clock without a battery restarts in a year such as 1970 or 2000. */
+const CLOCK_RESET_MS = 5 * 365 * DAY_MS;
+
 const isWild = (ms: number, nowMs: number): boolean => ms > nowMs + ZONE_AHEAD_MS + CLOCK_ERROR_MS;
 
 /**
- * Leaves out each report whose alert has a newer one in the request. Present, local and wild times are
+ * Leaves out each report that a newer one in the request supersedes. Present, local and wild times are
  * each compared only with their like. The rest keeps its order, except that a wild time mutes nothing.
  */
 export function newestOf(reports: readonly Report[], nowMs: number): readonly Report[] {
   const aheadOf = ({ atMs = 0, isOrdinal }: Report): number =>
     isWild(atMs, nowMs) ? 2 : Number(!isOrdinal && isInFuture(atMs, nowMs));
   const groupOf = (one: Report): string => JSON.stringify([one.source, one.key, aheadOf(one)]);
-  const groups = Map.groupBy(reports, groupOf).values();
-  const newest = groups.flatMap((group) => {
-    const newestMs = Math.max(...group.flatMap(({ atMs }) => atMs ?? []));
-    return group.filter(({ atMs = newestMs }) => atMs === newestMs);
-  });
+  const newest = Map.groupBy(reports, groupOf).values().flatMap(withoutSuperseded);
   const rankOf = (one: Report): number => {
     if (!isWild(one.atMs ?? 0, nowMs)) return 0;
     return one.status === "resolved" ? -1 : 1;
   };
   return [...newest].sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** A firing message does not supersede one with another severity, which may have to page. */
+function withoutSuperseded(group: readonly Report[]): readonly Report[] {
+  const kindOf = ({ severity, status }: Report): string =>
+    status === "firing" ? severity : status;
+  const newest = new Map<string, number>();
+  for (const report of group) {
+    const { atMs = Number.NEGATIVE_INFINITY } = report;
+    newest.set(kindOf(report), Math.max(atMs, newest.get(kindOf(report)) ?? atMs));
+  }
+  const lastMs = Math.max(...newest.values());
+  return group.filter((report) => {
+    const { atMs = lastMs, status } = report;
+    if (status === "resolved") return atMs >= lastMs;
+    return atMs >= Math.max(newest.get(kindOf(report)) ?? atMs, newest.get("resolved") ?? atMs);
+  });
 }
 
 /** True if the receipt is of a newer message. */
@@ -57,6 +73,7 @@ export function endsEarlierIncident(
   nowMs: number,
 ): boolean {
   if (status !== "resolved" || statedMs === undefined) return false;
+  if (statedMs < nowMs - CLOCK_RESET_MS) return false;
   return statedMs < (fired.statedMs ?? fired.atMs) && Math.abs(statedMs - nowMs) > CLOCK_ERROR_MS;
 }
 
