@@ -25,7 +25,7 @@ import {
   POSTED_REPEATS_PER_LIFETIME,
   POSTED_TIMER_STEP_MS,
 } from "./limits.ts";
-import { type PostedAlert, WEBHOOK_SENDER } from "./posted-alert.ts";
+import { isOfRule, type PostedAlert, WEBHOOK_SENDER } from "./posted-alert.ts";
 import type { AlertSender, Senders } from "./senders.ts";
 
 export interface LeasesDeps {
@@ -100,9 +100,7 @@ export class Leases {
     sender.lifetimeMs = claim.deadline - monoMs;
     if (lease === undefined) {
       lease = new Lease(id, claim, sender.lifetimeMs);
-      // Scripts without a `generatorURL` share one sender, and so do all webhooks.
-      const isOfRule = hasEnd && alert.generatorUrl !== "" && alert.status === undefined;
-      lease.isRepeated = isOfRule && sender.traits?.repeats === true;
+      lease.isRepeated = hasEnd && isOfRule(alert) && sender.traits?.repeats === true;
       this.#all.set(id, lease);
     } else {
       // A retried request has the same end.

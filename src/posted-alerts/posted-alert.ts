@@ -50,7 +50,11 @@ interface RuleLink {
   readonly url: string;
   readonly sender: string;
   readonly html: string;
+  readonly isOfRule: boolean;
 }
+
+/** The links of Prometheus, Thanos, Mimir, Loki, vmalert and Grafana. */
+const RULE_URL = /\/(graph|explore|vmui|vmalert|alerting)\b|g0\.expr=|\/api\/v1\/\d+\/\d+\/status/;
 
 const generators = new Map<string, RuleLink>();
 let generatorsLength = 0;
@@ -60,7 +64,7 @@ function generatorOf(url: string): RuleLink {
   if (known !== undefined) return known;
   const origin = URL.parse(url)?.origin ?? "null";
   const sender = origin === "null" ? "unknown sender" : origin;
-  const generator = { url, sender, html: paragraphOf(url) };
+  const generator = { url, sender, html: paragraphOf(url), isOfRule: RULE_URL.test(url) };
   generatorsLength += url.length;
   if (generatorsLength > POSTED_URLS_LENGTH_MAX) {
     generators.clear();
@@ -68,6 +72,11 @@ function generatorOf(url: string): RuleLink {
   }
   generators.set(url, generator);
   return generator;
+}
+
+/** True if a rule evaluator has posted the alert. Scripts can link to other things, such as a build. */
+export function isOfRule({ generatorUrl, status }: PostedAlert): boolean {
+  return status === undefined && generatorOf(generatorUrl).isOfRule;
 }
 
 /** The sender of all alerts that have a `status`. */

@@ -335,6 +335,7 @@ test.each([1, 3])(
 
 test.each([
   ["has no generatorURL", { generatorUrl: "" }, 1],
+  ["links to a build instead of a rule", { generatorUrl: "https://ci.test/job/graphs/17/" }, 1],
   ["has no endsAt", { ends: undefined }, 1],
   ["follows a request that was only retried", {}, 0],
 ])("an alert that a script posts once expires if it %s", async (_name, change, movedMinutes) => {
@@ -347,6 +348,26 @@ test.each([
   await post("Once", 5);
   await site.wait(5.5);
   expect(site.topic.resolved).toContain("Once");
+});
+
+test.each([
+  ["Prometheus", "http://prom:9090/prometheus/graph?g0.expr=up+%3D%3D+0&g0.tab=1"],
+  ["Loki", "https://grafana.test/explore?left=%7B%22queries%22%3A%5B%5D%7D"],
+  ["vmalert", "http://vmalert:8880/vmalert/alert?group_id=1&alert_id=2"],
+  ["an old vmalert", "http://rules:8880/api/v1/123/456/status"],
+  ["Grafana", "https://grafana.test/alerting/grafana/abc/view?orgId=1"],
+])("an alert with the link of %s is held from its first post", async (_name, generatorUrl) => {
+  const site = new Site();
+  const post = (name: string, minutes: number) =>
+    site.alerts.take([
+      { ...alertOf(name, { endMs: START_MS + minutes * MINUTE_MS }), generatorUrl },
+    ]);
+  await post("Other", 4);
+  await site.wait(1);
+  await post("Other", 5);
+  await post("New", 5);
+  await site.wait(10);
+  expect(site.topic.resolved).toEqual([]);
 });
 
 for (const outage of [2, 2.5, 3, 3.5, 4, 10]) {
