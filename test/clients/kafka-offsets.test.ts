@@ -129,13 +129,13 @@ describe.skipIf(realKafkaMissing() !== undefined)("a consumer of a real broker",
     expect(await textsFrom(0)).toEqual(["commit 1", "commit 2"]);
   });
 
-  test("lags while an open transaction withholds records, and catches up when it ends", async () => {
+  test("does not count the records behind an open transaction as lag, and reads them when it ends", async () => {
     await newTopic();
     const transaction = await (await transactional()).transaction();
     await send(transaction, "aborted");
     await send(await producer(), "withheld");
     const reader = await read();
-    expect(await reader.freshEnd()).toBe(2);
+    expect(await reader.freshEnd()).toBe(0);
     expect(reader.next).toBe(0);
     await transaction.abort();
     await reader.reachesEnd();

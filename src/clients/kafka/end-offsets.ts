@@ -2,7 +2,7 @@
 
 import type { Cluster } from "kafkajs";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
-import { fetchHighWatermarks } from "./offsets.ts";
+import { fetchBoundaryOffsets } from "./offsets.ts";
 import type { TopicPartition } from "./sticky-assigner.ts";
 
 export interface EndOffsetsDeps {
@@ -50,19 +50,18 @@ export class EndOffsets {
         .filter(({ partitionId }) => wanted.has(partitionId));
       for (const [leader, all] of Map.groupBy(led, (one) => one.leader)) {
         const numbers = all.map(({ partitionId }) => partitionId);
-        void this.#ask(leader, topic, numbers);
+        void this.#ask(`${leader} ${topic}`, topic, numbers);
       }
     }
   }
 
-  async #ask(leader: number, topic: string, partitions: readonly number[]): Promise<void> {
-    const key = `${leader} ${topic}`;
+  async #ask(key: string, topic: string, partitions: readonly number[]): Promise<void> {
     if (this.#asking.has(key)) return;
     this.#asking.add(key);
     const { clock, cluster, onEndOffset } = this.#deps;
     const askedMs = clock.monoMs();
     // Fetches report the errors, and refresh the leaders.
-    const ends = await fetchHighWatermarks(cluster, leader, topic, partitions).catch(() => []);
+    const ends = await fetchBoundaryOffsets(cluster, topic, partitions, false).catch(() => []);
     this.#asking.delete(key);
     for (const [partition, end] of ends) onEndOffset({ topic, partition }, end, askedMs);
   }

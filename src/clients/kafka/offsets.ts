@@ -70,9 +70,10 @@ interface Committed {
 
 /**
  * Fetches the start offset of each partition if `fromBeginning` is true, and otherwise the end
- * offset.
+ * offset, which is before any open transaction. A producer that always has one open would otherwise
+ * look like lag, and keep `deadman` from firing.
  */
-async function fetchBoundaryOffsets(
+export async function fetchBoundaryOffsets(
   cluster: Cluster,
   topic: string,
   partitions: readonly number[],
@@ -86,33 +87,4 @@ async function fetchBoundaryOffsets(
   const lost = partitions.find((partition) => !offsets.has(partition));
   if (lost !== undefined) throw new Error(`partition ${lost} of ${topic} has no leader`);
   return offsets;
-}
-
-/** The types of kafkajs omit this method of a broker. */
-interface WithListOffsets {
-  listOffsets(request: object): Promise<{
-    responses: readonly { partitions: readonly { partition: number; offset: string }[] }[];
-  }>;
-}
-
-const READ_UNCOMMITTED = 0;
-const LATEST = -1;
-
-/**
- * Fetches the end offsets from the partitions' leader. They include the records behind an open
- * transaction, which cannot be read yet, so that their hosts count as delayed and not as silent.
- */
-export async function fetchHighWatermarks(
-  cluster: Cluster,
-  leader: number,
-  topic: string,
-  partitions: readonly number[],
-): Promise<ReadonlyMap<number, number>> {
-  const broker = await cluster.findBroker({ nodeId: String(leader) });
-  const requested = partitions.map((partition) => ({ partition, timestamp: LATEST }));
-  const { responses } = await (broker as unknown as WithListOffsets).listOffsets({
-    isolationLevel: READ_UNCOMMITTED,
-    topics: [{ topic, partitions: requested }],
-  });
-  return new Map(responses[0]?.partitions.map((one) => [one.partition, Number(one.offset)]));
 }
