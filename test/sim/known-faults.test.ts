@@ -72,6 +72,47 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
       "pageOnce: ben was paged again for alpha at 2226.7",
     ],
   ],
+  [
+    "an alert that gets worse in a policy that repeats pages twice in each round",
+    "paging/stories 500029",
+    [
+      "pageOnce: anna was paged again for alpha at 790.7",
+      "pageOnce: ben was paged again for alpha at 972.4",
+    ],
+  ],
+  [
+    "points that a partition has lost shift a count window, which skips a short warning",
+    "reference/visits 500015",
+    [
+      "1 lost, 0 false: visit3-inline a",
+      "1 lost, 0 false: visit3 a",
+      "1 lost, 0 false: visit3-inline b",
+      "1 lost, 0 false: visit3 b",
+    ],
+  ],
+  [
+    "a deadman fires while a returning host's points wait for a silent member",
+    "reference/partitions 500017",
+    ["0 lost, 2 false: deadman3-inline c", "0 lost, 2 false: deadman3 c"],
+  ],
+  [
+    "a write that is retried after a restart repeats its event at a script's handler",
+    "histories/random 500038 --members 1",
+    [
+      "duplicate: each-inline b: level 3 of tick 31 at 32701 ms repeats level 3 of tick 31 at 31001 ms",
+      "duplicate: each-inline c: level 3 of tick 31 at 32701 ms repeats level 3 of tick 31 at 31001 ms",
+    ],
+  ],
+  [
+    "other members keep counting a group's recovery as waiting",
+    "histories/routes 500023 --members 3",
+    ["member 0 is not at rest", "member 1 is not at rest"],
+  ],
+  [
+    "a new handler gets the recovery of an alert that it was never sent",
+    "histories/random 500007 --members 2",
+    ["stray recovery: changes-3 c: level 0 of tick 14 at 15000 ms resolves nothing"],
+  ],
 ];
 
 test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {
