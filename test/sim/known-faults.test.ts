@@ -113,6 +113,11 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "histories/random 500007 --members 2",
     ["stray recovery: changes-3 c: level 0 of tick 14 at 15000 ms resolves nothing"],
   ],
+  [
+    "an overloaded member's old level is taken for a slow clock, and sent again",
+    "reference/overload 500027",
+    ["0 lost, 2 false: total "],
+  ],
 ];
 
 test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {
