@@ -118,6 +118,16 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "reference/overload 500027",
     ["0 lost, 2 false: total "],
   ],
+  [
+    "a person who was paged early after a network outage is paged again at their turn",
+    "paging/stories 500045",
+    ["pageOnce: ben was paged again for alpha at 673.6"],
+  ],
+  [
+    "a person is paged twice when a silence ends after a handoff",
+    "paging/delayed 500053",
+    ["pageOnce: ben was paged again for alpha at 545.4"],
+  ],
 ];
 
 test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {
