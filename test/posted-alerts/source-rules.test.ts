@@ -546,6 +546,7 @@ const ecsAction = (eventType, eventName, second) =>
 test.each([
   ["an RDS subscription", rdsNotice, ["0001", "0002", "0222", "0221"]],
   ["RDS through EventBridge", rdsEvent, ["0001", "0002", "0222", "0999"]],
+  ["RDS, which reports a shutdown at each reboot,", rdsNotice, ["0004", "0006", "0222", "0221"]],
   ["ECS", ecsAction, ["INFO", "INFO", "WARN", "ERROR"]],
 ])("%s pages for each problem, and once for all routine events", (_, build, kinds) => {
   const site = new SourceSite();

@@ -113,9 +113,10 @@ export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
 
 /**
  * The numbers of the RDS events in the categories `failure` and `low storage`, and of those in other
- * categories that report a shutdown, a failed restart, failover or replication, or a lack of storage.
+ * categories that report a failed restart, failover or replication, or a lack of storage. Event 4, a
+ * shutdown, is not among them, because every reboot sends it.
  */
 export const RDS_PROBLEMS: ReadonlySet<number> = new Set([
-  4, 7, 22, 31, 35, 36, 39, 45, 58, 69, 79, 80, 81, 89, 165, 187, 188, 198, 219, 220, 221, 222, 223,
+  7, 22, 31, 35, 36, 39, 45, 58, 69, 79, 80, 81, 89, 165, 187, 188, 198, 219, 220, 221, 222, 223,
   224, 227, 237, 243, 245, 249, 252, 254, 261, 275, 277, 278, 279, 280, 281, 282, 283, 284, 285,
 ]);
