@@ -128,6 +128,11 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "paging/delayed 500053",
     ["pageOnce: ben was paged again for alpha at 545.4"],
   ],
+  [
+    "a page that has listed an inhibited alert is repeated at that alert's own turn",
+    "paging/stories 500072",
+    ["pageOnce: ben was paged again for alpha at 1794.4"],
+  ],
 ];
 
 test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {
