@@ -282,6 +282,8 @@ describe.skipIf(browserMissing() !== undefined)("a big outage", () => {
 
   test("the silences of a selection are shown, extended and ended together", async () => {
     await api("DELETE", `alerts/silences/${(await activeSilences())[0].id}`);
+    // The rows would stay as they were last shown if the pointer happened to be over them.
+    await page.mouse.move(0, 0);
     await page.goto(`${url}/#alerts`);
     for (const rule of ["ProbeFailed", "HighErrorRate"])
       await page.getByLabel(`Select: the group of ${rule}`).check();
