@@ -40,6 +40,9 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
     let cluster: TestCluster;
     let partitions = 6;
     let second = 0;
+    /** The seconds of the last point that Telegraf wrote before its restart, and of the first after it. */
+    let movedSeconds: number[] = [];
+    let writtenSecond = 0;
     /** Keeps writes out of a restart of Telegraf. */
     let queue = Promise.resolve();
 
@@ -113,6 +116,7 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
           );
           queue = queue.then(() => telegraf.write(lines));
           await queue;
+          writtenSecond = second;
         }
       })();
       try {
@@ -152,9 +156,14 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
       const wanted = wantedSoFar();
       const got = cluster.webhook.received.slice(sent).map(keyOf).filter(isCompared);
       expect(wanted.length).toBeGreaterThan(3 * HOSTS.length);
+      // A moved host's new member may not know yet of the level change that its last point has caused.
+      const [before, after] = movedSeconds.map((one) =>
+        new Date(one * 1000).toISOString().slice(0, 19),
+      );
+      const repeatsAtMove = wanted.map((key) => (before ? key.replace(before, after) : key));
       expect({
         lost: [...new Set(wanted).difference(new Set(got))],
-        false: [...new Set(got).difference(new Set(wanted))],
+        false: [...new Set(got).difference(new Set([...wanted, ...repeatsAtMove]))],
       }).toEqual({ lost: [], false: [] });
       return got.filter((key, i) => got.indexOf(key) !== i);
     }
@@ -209,6 +218,7 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
           queue = queue.then(async () => {
             await telegraf.process.stop("SIGTERM");
             await telegraf.process.start();
+            movedSeconds = [writtenSecond, writtenSecond + 1];
           });
           await queue;
         },
