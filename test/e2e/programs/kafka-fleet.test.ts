@@ -76,6 +76,7 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
   topic = "telegraf"
   routing_tag = "host"
   idempotent_writes = true
+  max_retry = 600
 [[outputs.influxdb]]
   urls = ["${reference.at(0).process.url}"]
   database = "telegraf"
