@@ -164,6 +164,9 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByText(/Matches 1 [A-Z]+ alert\./).waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: /^Silence 1 alert until/ }).click();
+    // The heading alone could count an earlier test's silence, because lists are cached for a second.
+    const extend = page.getByRole("button", { name: /^Extend .*db\.\*/ });
+    await extend.waitFor();
     await page.getByRole("heading", { name: "Active 1" }).waitFor();
     const ends = async () => {
       const { silences } = JSON.parse(await api("GET", "/alerts/silences?status=active")) as {
@@ -172,7 +175,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
       return silences.map((one) => Date.parse(one.ends));
     };
     const [before = 0] = await ends();
-    await page.getByRole("button", { name: /^Extend / }).click();
+    await extend.click();
     await page.getByRole("radio", { name: "1 day" }).check();
     expect(await accessibilityViolations(page)).toEqual([]);
     // Delay the response, to check that Expire only reappears for the extended silence.
