@@ -1,10 +1,11 @@
 /**
  * Runs a round of a benchmark on a released binary. The binary is fixed when `lab.ts` loads, so the
- * round needs a process of its own. As a program: `bench-release.ts NAME SCALE MEMBERS`.
+ * round needs a process of its own. As a program: `bench-release.ts NAME SCALE MEMBERS PEERS`.
  */
 
 import { resolve } from "node:path";
 import type { Figures } from "./bench-figures.ts";
+import { givenPeers, usePeers } from "./peers/programs.ts";
 
 export async function roundOfRelease(
   binary: string,
@@ -12,7 +13,8 @@ export async function roundOfRelease(
   scale: number,
   members: number,
 ): Promise<Figures> {
-  const round = Bun.spawn([process.execPath, import.meta.path, name, `${scale}`, `${members}`], {
+  const args = [name, `${scale}`, `${members}`, JSON.stringify(givenPeers())];
+  const round = Bun.spawn([process.execPath, import.meta.path, ...args], {
     env: { ...process.env, ...settingsOf(binary), KAPACITOR_BINARY: resolve(binary) },
     stdout: "pipe",
     stderr: "inherit",
@@ -34,7 +36,8 @@ function settingsOf(binary: string): Readonly<Record<string, string>> {
   };
 }
 
-async function main([name, scale, members]: readonly string[]): Promise<void> {
+async function main([name, scale, members, peers = "{}"]: readonly string[]): Promise<void> {
+  usePeers(JSON.parse(peers));
   const { MEASUREMENTS } = await import("./bench-run.ts");
   const bench = MEASUREMENTS.find((one) => one.name === name);
   console.log(JSON.stringify(await bench?.run(Number(scale), Number(members))));

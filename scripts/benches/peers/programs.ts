@@ -28,6 +28,11 @@ export function usePeers(paths: typeof given): void {
   given = paths;
 }
 
+/** The paths that flags have given, for `usePeers` in another process. */
+export function givenPeers(): Readonly<Record<string, string | undefined>> {
+  return Object.fromEntries((Object.keys(PEERS) as Peer[]).map((peer) => [peer, given[peer]]));
+}
+
 /** The binary of `--release`. */
 export function releasePath(): string | undefined {
   return given.release === undefined ? undefined : resolve(given.release);
