@@ -83,6 +83,7 @@ export class SenderReview {
     if (sweepsSenders) this.#sweptMs = nowMs;
     table.sweep(sweepsSenders ? isIdle : undefined);
     table.scan();
+    for (const sender of table.all()) sender.noticeReturn();
     const freedMs = ({ awayMs, last }: Sender): number => {
       const stepMs = Number.isFinite(last?.stepMs) ? (last?.stepMs ?? 0) : 0;
       // A member that has returned claims the sender with its next write.
@@ -103,9 +104,9 @@ export class SenderReview {
       !isAway &&
       last !== undefined &&
       (own === undefined || (askedMs - last.idleMs > own.arrivedMs && last.time !== own.time));
-    if (reports.some(hasLaterPoint) && isOverdue(sender, askedMs) && !this.#deps.isWaiting(sender))
-      sender.leave(askedMs);
     const [other] = reports.toSorted((a, b) => (b.last?.time ?? 0) - (a.last?.time ?? 0));
+    if (reports.some(hasLaterPoint) && isOverdue(sender, askedMs) && !this.#deps.isWaiting(sender))
+      sender.leave(askedMs, other?.last?.time ?? 0);
     if (own === undefined || other?.last === undefined) return;
     const before = sender.overlap;
     if (before?.ownTime === own.time || before?.otherTime === other.last.time) return;

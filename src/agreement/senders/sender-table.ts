@@ -44,6 +44,8 @@ export class Sender {
   status: "unknown" | "restored" | "here" | "away" | "returning" = "unknown";
   readonly pace = new SenderPace();
   awayMs = 0;
+  /** The newest timestamp that any partition was known to have when the sender left. */
+  #awayTime = 0;
   /** When the state of a `restored` sender was saved, if that is known. */
   savedMs = Number.POSITIVE_INFINITY;
   /** The timestamp of the first point since the sender has come here. */
@@ -80,9 +82,17 @@ export class Sender {
     return last;
   }
 
-  leave(nowMs: number): void {
+  /** `time` is the timestamp of the point that another partition has got. */
+  leave(nowMs: number, time: number): void {
     if (this.status !== "away") this.awayMs = nowMs;
     this.status = "away";
+    this.#awayTime = Math.max(time, this.last?.time ?? 0);
+  }
+
+  /** A member that has missed the sender's return gets its newer points only with a peer's state. */
+  noticeReturn(): void {
+    if (this.status === "away" && (this.last?.time ?? 0) > this.#awayTime)
+      this.status = "returning";
   }
 }
 
