@@ -133,6 +133,34 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "paging/stories 500072",
     ["pageOnce: ben was paged again for alpha at 1794.4"],
   ],
+  [
+    "a host that arrives while a member starts continues from outdated state",
+    "reference/moves 31180145 --members 2",
+    [
+      "0 lost, 2 false: counted-sigma-counted4-inline c",
+      "0 lost, 2 false: counted-sigma-counted4 c",
+    ],
+  ],
+  [
+    "a host that moves back while its points wait gets a brief false recovery",
+    "reference/moves 42000542 --members 3",
+    [
+      "0 lost, 2 false: sigma0-inline b",
+      "0 lost, 2 false: sigma0 b",
+      "0 lost, 2 false: total-total2-inline b",
+      "0 lost, 2 false: total-total2 b",
+    ],
+  ],
+  [
+    "a script's handler gets an extra recovery of a moved host",
+    "reference/moves 31180115 --members 2",
+    ["0 lost, 1 false: elapsed0-inline b"],
+  ],
+  [
+    "a member that is cut off retries an old level after the recovery",
+    "histories/partitioned 129384147",
+    ["last word: changes-4 c: the receiver has 2, the alert is 0"],
+  ],
 ];
 
 test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {
