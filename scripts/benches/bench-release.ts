@@ -15,25 +15,13 @@ export async function roundOfRelease(
 ): Promise<Figures> {
   const args = [name, `${scale}`, `${members}`, JSON.stringify(givenPeers())];
   const round = Bun.spawn([process.execPath, import.meta.path, ...args], {
-    env: { ...process.env, ...settingsOf(binary), KAPACITOR_BINARY: resolve(binary) },
+    env: { ...process.env, KAPACITOR_BINARY: resolve(binary) },
     stdout: "pipe",
     stderr: "inherit",
   });
   const [text, code] = await Promise.all([new Response(round.stdout).text(), round.exited]);
   if (code !== 0) throw new Error(`the round on ${binary} failed`);
   return JSON.parse(text) as Figures;
-}
-
-/** Restores the runtime's defaults that a release relies on, because `lab.ts` sets today's values. */
-function settingsOf(binary: string): Readonly<Record<string, string>> {
-  const [version = ""] = /\d+\.\d+\.\d+/.exec(`${Bun.spawnSync([binary, "version"]).stdout}`) ?? [];
-  return {
-    ...(Bun.semver.satisfies(version, "<1.7.0") && { BUN_GC_TIMER_INTERVAL: "1000" }),
-    ...(Bun.semver.satisfies(version, "<1.9.0") && {
-      BUN_JSC_heapGrowthMaxIncrease: "2",
-      MIMALLOC_PURGE_HOLES: "0",
-    }),
-  };
 }
 
 async function main([name, scale, members, peers = "{}"]: readonly string[]): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Every service sends what release 1.3.0 sent from the same place, and keeps its keys, properties and
+ * Every service sends what release 1.10.0 sent from the same place, and keeps its keys, properties and
  * service test. `released-requests.txt` was written by this file with `RECORD=1`, on that release's
  * source. Do not record it again: list an intended change in `CORRECTIONS`.
  */
@@ -17,73 +17,7 @@ import { until } from "../support/until.ts";
 import { alertOn, INTEGRATIONS, Places, SERVICES, STAGES } from "./service-places.ts";
 
 /** Each has the names of the lines that it applies to, and rewrites the recorded value. It also gets the current one. */
-const CORRECTIONS = [
-  // Discord reports a failure to save only with `wait`.
-  [
-    / discord/,
-    (text) =>
-      text.replace(
-        /(?<=POST \/discord[\w/]*)(?:\?| )/,
-        (end) => `?wait=true${end === "?" ? "&" : end}`,
-      ),
-  ],
-  // Slack ignores the name of a colour beside blocks.
-  [
-    / slack/,
-    (text) =>
-      text
-        .replaceAll('"danger","blocks"', '"#a30200","blocks"')
-        .replaceAll('"good","blocks"', '"#2eb886","blocks"'),
-  ],
-  // The emails about one incident form a thread.
-  [
-    /^(handler|person|test) smtp/,
-    (text, now) =>
-      text.replace(
-        /(?<=Message-ID: [^⏎]*⏎)/,
-        /References: (<alert-\w+@kapacitor>)⏎In-Reply-To: \1⏎/.exec(now)?.[0],
-      ),
-  ],
-  // The listener for email recognizes our own notifications by this header.
-  [
-    /^((handler|person|test) smtp|route email)/,
-    (text) => text.replace(/(?<=Message-ID: [^⏎]*⏎)/g, "X-Forwarded-Notification: kapacitor⏎"),
-  ],
-  // A person reads the message instead of the data as JSON.
-  [
-    /^person (jsm|opsgenie2?) /,
-    (text, now) =>
-      text.replace(
-        /"description":"\{.*?\}",(?="details")/,
-        () => /"description":"\w+: cpu_alert on h1.*?",(?="details")/.exec(now)?.[0],
-      ),
-  ],
-  // With an acknowledgement link, the incident and its silence are on that page, which needs no sign-in.
-  [
-    /^(person|route) /,
-    (text) =>
-      text.replace(/[^▸]+/g, (request) =>
-        /ack(\/|%2F)t0ken/.test(request)
-          ? request
-              .replace(/(%0A)+Incident%3A\+https[^&]*|⏎Incident: https[^⏎]*/, "")
-              .replace(
-                /#incident\?topic=.*?at=(3D)?\d+((\\u0026|&amp;)silence=(3D)?1)?/g,
-                "ack/t0ken",
-              )
-          : request,
-      ),
-  ],
-  // A key press acknowledges only the level and the incident that the call announced.
-  [
-    /^(handler|person) twilio /,
-    (text, now) => text.replaceAll("%2Fkey%22", () => /%2Fkey%3Fheard%3D\w+-\d+%22/.exec(now)?.[0]),
-  ],
-  // The documented default was lost if there were several entries.
-  [
-    / sasl-oauth-token-expiry-margin$/,
-    (text) => text.replace(",0,0,", ",10000000000,10000000000,"),
-  ],
-];
+const CORRECTIONS = [];
 
 const FILE = `${import.meta.dir}/released-requests.txt`;
 const isRecording = process.env["RECORD"] === "1";

@@ -20,9 +20,13 @@ const COMMITS: Readonly<Record<string, string>> = {
   "1.7.0": "37a87e1",
   "1.8.0": "3be574f",
   "1.9.0": "cd666da",
+  "1.10.0": "77f2798",
 };
 
 export const RELEASED = Object.keys(COMMITS);
+
+/** The only release whose interfaces are recorded, and whose members may run beside today's. */
+export const LAST_RELEASE = RELEASED.at(-1);
 
 export function commitOf(release: string): string {
   const commit = COMMITS[release];

@@ -323,16 +323,6 @@ async function checkOnCall(member, name) {
   }
 }
 
-/** Link → a text on its page. */
-const LINKED = { one: "short", packed: "a-name-that-is-long", several: "two", severalPacked: "four", personal: "night" };
-
-async function checkLinks(member, name) {
-  for (const [link, text] of Object.entries(LINKED)) {
-    const page = await fetch(member + expected.oncall.links[link]);
-    check(`${name}: the link of a notification (${link})`, [page.status, (await page.text()).includes(text)], [200, true]);
-  }
-}
-
 const pending = async () =>
   ((await get(A, "/api/v1/alerts"))?.data?.alerts ?? [])
     .filter(({ state }) => state === "pending")
@@ -363,7 +353,6 @@ async function alone() {
     if (name === "instance") continue;
     await checkSteps(member, `${name} alone`, want.steps);
     await checkOnCall(member, `${name} alone`);
-    await checkLinks(member, `${name} alone`);
     if (isBefore()) continue;
     const { text } = await ask(member, "GET", `${V1}/debug/vars`);
     for (const noun of ["handler", "task"]) {
@@ -472,13 +461,6 @@ async function checkAnswering() {
   await checkSoon("after, in a script", ids("in-script"), ["in-script"]);
   await checkSoon("the next person on call is told", ids("anna"), ["night"]);
   check("who is not due is told nothing", ["far", "seldom", "asked", "ben"].flatMap((name) => ids(name)()), []);
-  const { one, several, personal } = expected.oncall.links;
-  for (const [member, link] of [[A, one], [B, several], [B, personal]]) {
-    await fetch(member + link, { method: "POST", body: new URLSearchParams({ do: "take", name: "phone" }) });
-  }
-  const holders = async () =>
-    (await get(A, "/alerts/acks")).acks.filter(({ topic }) => topic !== "steps").map(({ event, user }) => `${event}: ${user}`).sort();
-  await checkSoon("links take their alerts", holders, ["night: ben", "one: phone", "short: phone", "two: phone"]);
   await write(A, ["handed", "open"].map((host) => `steps,host=${host} v=5 1767000100000000000`));
   const ends = (name) => () => heard(name).filter(({ level }) => level === "OK").map(({ id }) => id).sort();
   await checkSoon("who was told before the kill is told of the end", ends("seldom"), ["handed", "open"]);
@@ -726,7 +708,6 @@ async function together() {
   const kept = ["tasks", "templates", "handlers"].map((kind) => [kind, expected.members.a[kind].filter((one) => !isLoaded(one))]);
   const want = { ...expected.members.a, ...Object.fromEntries(kept) };
   await checkMember(A, "a, started again", want, ["tasks", "templates", "handlers", "plans", "people", "rotas", "marks", "history"]);
-  await checkLinks(A, "a, started again");
   await kill(a);
   server.close();
   server.closeAllConnections();
@@ -749,7 +730,6 @@ async function backup() {
   const child = await start(folder, "restored", A);
   await checkMember(A, "backup", expected.members.a);
   await checkOnCall(A, "backup");
-  await checkLinks(A, "backup");
   const { users } = (await get(A, "/users")) ?? {};
   check("backup: users", users, expected.users);
   await kill(child);

@@ -217,7 +217,6 @@ async function checkAlerts(name) {
   check(`${name}: newest annotations`, (await get(name, "/api/v2/alerts?filter=alertname%3DTwo"))?.[0]?.annotations, { summary: "newest" });
   const { from, until: to } = expected.swap;
   check(`${name}: a swap in 300 days`, (await get(name, `/oncall?rota=hours&from=${from}&until=${to}`))?.rotas[0]?.swaps, [expected.swap]);
-  check(`${name}: the link of a notification`, (await fetch(url(name) + expected.link)).status, 200);
 }
 
 async function checkDue() {

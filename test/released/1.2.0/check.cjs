@@ -232,9 +232,6 @@ async function checkDue() {
 }
 
 async function checkRecoveries() {
-  await fetch(url("b") + expected.link, { method: "POST", body: new URLSearchParams({ do: "take" }) });
-  const taken = async () => (await get("a", "/alerts/acks"))?.acks.filter(({ user }) => user === "anna").length;
-  await checkSoon("the link of a group acknowledges both of its alerts", taken, 2);
   const isEnding = ({ labels }) => ["pager", "taken", "chat"].includes(labels.team) || (labels.team === "sent" && labels.alertname === "Two");
   await toBoth("/api/v2/alerts", ended(expected.posted.filter(isEnding)));
   await write("script,host=web1,team=script v=5", "counted v=4");

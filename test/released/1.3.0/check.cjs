@@ -234,16 +234,6 @@ async function checkDue() {
   ]);
 }
 
-async function checkLinks() {
-  const take = (link) => fetch(url("b") + expected.links[link], { method: "POST", body: new URLSearchParams({ do: "take" }) });
-  const taken = async () => (await get("a", "/alerts/acks"))?.acks.map(({ user }) => user).sort();
-  await take("revoked");
-  await take("group");
-  await checkSoon("the link of a team's group works, and that of a deleted person does not", taken, ["anna", "anna"]);
-  await take("reused");
-  await checkSoon("the link of a person whose ID was used before", taken, ["anna", "anna", "dora"]);
-}
-
 async function checkChanges() {
   await write(
     ...["disk,host=db1 v=5", "disk,host=db2,team=other v=5", "raid,host=db1 v=5", "site,host=web1 v=5", "proxy,host=web1 v=5"],
@@ -312,7 +302,6 @@ const PARTS = {
     copy(1);
     await startMembers();
     await checkDue();
-    await checkLinks();
     await checkChanges();
   },
   /** InfluxDB is down, and would not send these writes again. */

@@ -1,8 +1,8 @@
-/** Ordinary files, commands and points. After a change here, run `record.ts` for all releases. */
+/** Ordinary files, commands and points. After a change here, run `record.ts`. */
 
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { until } from "#test/support/until.ts";
-import { RELEASED } from "../releases.ts";
+import { LAST_RELEASE } from "../releases.ts";
 import { HEAVY_USE } from "./heavy-use.ts";
 import { PIPELINES } from "./pipelines.ts";
 import type { Scenario, Session } from "./session.ts";
@@ -239,20 +239,15 @@ ${["default", "database", "pager"].map((name) => `  - {name: ${name}, webhook_co
 
 export const CORPUS: Readonly<Record<string, Scenario>> = {
   ...HEAVY_USE,
-  commands: { since: "0.1.0-early", play: commands },
-  nodes: { since: "0.1.0-early", play: nodes },
-  alerts: { since: "0.1.0-early", play: alerts },
-  users: { since: "1.0.0", play: usersOnEachMember },
-  rotas: { since: "1.0.0", play: rotas },
-  paging: { since: "1.0.0", play: paging },
-  routes: { since: "1.1.0", play: routes },
+  commands,
+  nodes,
+  alerts,
+  users: usersOnEachMember,
+  rotas,
+  paging,
+  routes,
   ...PIPELINES,
   ...UNDER_LOAD,
 };
 
-export function releasesOf({ since }: Scenario): string[] {
-  if (!RELEASED.includes(since)) throw new Error(`${since} is not a released version`);
-  return RELEASED.slice(RELEASED.indexOf(since));
-}
-
-export const recordPath = (release: string) => `${import.meta.dir}/../${release}/meaning.json`;
+export const RECORD_PATH = `${import.meta.dir}/../${LAST_RELEASE}/meaning.json`;

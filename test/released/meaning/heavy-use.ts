@@ -81,7 +81,7 @@ async function restart(s: Session): Promise<void> {
 }
 
 export const HEAVY_USE: Readonly<Record<string, Scenario>> = {
-  "large scripts": { since: "1.2.0", play: largeScripts },
-  writers: { since: "1.2.0", play: writers },
-  restart: { since: "1.2.0", play: restart },
+  "large scripts": largeScripts,
+  writers,
+  restart,
 };

@@ -105,8 +105,8 @@ async function doctor(s: Session): Promise<void> {
 }
 
 export const PIPELINES: Readonly<Record<string, Scenario>> = {
-  "unrelated files": { since: "1.3.0", play: unrelatedFiles },
-  "export to Git": { since: "1.3.0", play: exportToGit },
-  "export to other servers": { since: "1.3.0", play: exportToOtherServers },
-  doctor: { since: "1.3.0", play: doctor },
+  "unrelated files": unrelatedFiles,
+  "export to Git": exportToGit,
+  "export to other servers": exportToOtherServers,
+  doctor,
 };

@@ -1,22 +1,19 @@
-/** Records what the named releases, or all releases, make of the corpus. */
+/** Records what the last release makes of the corpus. */
 
 import { quietPeriod } from "#test/support/until.ts";
-import { launcherOf, RELEASED } from "../releases.ts";
-import { CORPUS, recordPath, releasesOf } from "./corpus.ts";
+import { LAST_RELEASE, launcherOf } from "../releases.ts";
+import { CORPUS, RECORD_PATH } from "./corpus.ts";
 import { Session } from "./session.ts";
 
-for (const release of process.argv.length > 2 ? process.argv.slice(2) : RELEASED) {
-  const lines: string[] = [];
-  for (const [name, scenario] of Object.entries(CORPUS)) {
-    if (!releasesOf(scenario).includes(release)) continue;
-    await using session = new Session(await launcherOf(release), {
-      result: (key, value) =>
-        lines.push(`${JSON.stringify(`${name}: ${key}`)}: ${JSON.stringify(value)}`),
-      // There is no expected result to wait for yet.
-      wait: (_key, _read, usualMs) => quietPeriod(usualMs),
-    });
-    await scenario.play(session);
-  }
-  await Bun.write(recordPath(release), `{\n${lines.join(",\n")}\n}\n`);
-  console.log(`${release}: ${lines.length} results`);
+const lines: string[] = [];
+for (const [name, play] of Object.entries(CORPUS)) {
+  await using session = new Session(await launcherOf(LAST_RELEASE), {
+    result: (key, value) =>
+      lines.push(`${JSON.stringify(`${name}: ${key}`)}: ${JSON.stringify(value)}`),
+    // There is no expected result to wait for yet.
+    wait: (_key, _read, usualMs) => quietPeriod(usualMs),
+  });
+  await play(session);
 }
+await Bun.write(RECORD_PATH, `{\n${lines.join(",\n")}\n}\n`);
+console.log(`${LAST_RELEASE}: ${lines.length} results`);

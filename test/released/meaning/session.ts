@@ -5,11 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BINARY, Member } from "#scripts/lab/lab.ts";
 
-export interface Scenario {
-  /** The first release with these features. */
-  readonly since: string;
-  play(session: Session): Promise<void>;
-}
+export type Scenario = (session: Session) => Promise<void>;
 
 export interface Observer {
   result(key: string, value: unknown): void;
@@ -54,10 +50,10 @@ export class Session {
     return member;
   }
 
-  /** Writes the routes of a new installation. Only the current binary's `init` has them for all. */
+  /** Writes the routes of a new installation. */
   async initRoutes(directory: string): Promise<void> {
     const options = ["-no-start", "-no-test", "-config", "init.conf", "-notify", this.receiver];
-    await Bun.$`${BINARY} kapacitord init -starter starter -routes ${options} < /dev/null`
+    await Bun.$`${[...this.#launch, BINARY]} kapacitord init -starter starter -routes ${options} < /dev/null`
       .cwd(this.#directory)
       .quiet();
     await this.file(`${directory}/alertmanager.yml`, await this.read("starter/alertmanager.yml"));

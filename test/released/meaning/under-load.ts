@@ -125,7 +125,7 @@ async function mixedSenders(s: Session): Promise<void> {
 }
 
 export const UNDER_LOAD: Readonly<Record<string, Scenario>> = {
-  "slow source": { since: "1.4.0", play: slowQueries },
-  "saturated source": { since: "1.4.0", play: saturatedSource },
-  "mixed senders": { since: "1.4.0", play: mixedSenders },
+  "slow source": slowQueries,
+  "saturated source": saturatedSource,
+  "mixed senders": mixedSenders,
 };
