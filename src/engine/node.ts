@@ -1,5 +1,5 @@
 /**
- * Defines a pipeline node in one place: its TICKscript method, properties, documentation and code.
+ * Defines a pipeline node in one place: its method, traits, properties, documentation and code.
  *
  * `defineNode` takes one spec per node, from which `engine/tick-environment.ts` derives what
  * scripts may call. `options` runs when a script is evaluated. It converts the recorded calls to
@@ -19,6 +19,7 @@ import type {
   ParamType,
   PropertySpec,
 } from "#tick/environment.ts";
+import type { NodeTraits } from "#tick/node-traits.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import type { AlertStatus } from "./alert-node/alert-status.ts";
 import type { CarriedTimers } from "./alert-node/carried-timers.ts";
@@ -243,6 +244,7 @@ export interface NodeSpec<Options> {
   readonly goType: string;
   readonly wants: "stream" | "batch" | "either";
   readonly provides: "stream" | "batch" | "same" | "none";
+  readonly traits: NodeTraits;
   readonly params?: readonly ParamType[];
   readonly rest?: ParamType;
   readonly optional?: number;

@@ -69,6 +69,7 @@ export function nodeTypeOf(spec: AnyNodeSpec): NodeType {
     properties: spec.properties ?? [],
     wants: spec.wants,
     provides: spec.provides,
+    traits: spec.traits,
     ...(spec.onlyChildren === undefined ? {} : { onlyChildren: spec.onlyChildren }),
     ...(spec.onlyParents === undefined ? {} : { onlyParents: spec.onlyParents }),
     joinsArguments: spec.joinsArguments === true,

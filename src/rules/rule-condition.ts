@@ -37,10 +37,8 @@ function conditionOfAlert(alert: NodeDefinition): string {
   const isUnconditional = (isBySeverity ? [info] : texts).every(
     (text) => text === undefined || text === "TRUE",
   );
-  const states = above.flatMap(({ args, type: { method } }) =>
-    method === "stateDuration" || method === "stateCount"
-      ? ` (${method} of ${textOf(args[0])})`
-      : [],
+  const states = above.flatMap(({ args, type: { method, traits } }) =>
+    traits.state === "streak" ? ` (${method} of ${textOf(args[0])})` : [],
   );
   const isDeadman = above.some(({ type }) => type.method === "stats");
   const source = [...new Set(above.flatMap(sourceOf))].join(", ");

@@ -9,6 +9,7 @@
 
 import type { Int64 } from "#lib/int64.ts";
 import type { Dbrp } from "#model/dbrp.ts";
+import type { NodeTraits } from "./node-traits.ts";
 import type { Expression } from "./syntax/ast.ts";
 
 /** A 1-based line and a 1-based byte column. */
@@ -102,6 +103,7 @@ export interface NodeType extends ObjectSpec {
    * node.
    */
   readonly provides: "stream" | "batch" | "same" | "none";
+  readonly traits: NodeTraits;
   /** If set, only these methods may follow the node. */
   readonly onlyChildren?: readonly string[];
   /** If set, the node may follow only these methods. */

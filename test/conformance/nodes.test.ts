@@ -11,6 +11,7 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 /** A call of each node with everything it requires; `null` for those that are tried elsewhere. */
 const CALLS: Readonly<Record<string, string | null>> = {
@@ -134,6 +135,7 @@ function simple(method: string, make: (out: NodeInput) => NodeInput): AnyNodeSpe
     goType: `*test.${method}`,
     wants: "either",
     provides: "same",
+    traits: OPAQUE_TRAITS,
     doc: "A test's node.",
     options: () => undefined,
     start: (_options, context) => make(context.out),

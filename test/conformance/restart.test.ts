@@ -18,6 +18,7 @@ import { TestEngine, taskOf } from "#test/support/engine.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 /** Nodes of a stream, and of batches behind a window, each with what makes it remember. */
 const NODES: readonly string[] = [
@@ -222,6 +223,7 @@ function sinkOf(seen: string[]): AnyNodeSpec {
     goType: "*test.sink",
     wants: "either",
     provides: "same",
+    traits: OPAQUE_TRAITS,
     doc: "Writes down what passes.",
     options: () => undefined,
     start: () => ({

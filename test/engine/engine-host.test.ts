@@ -13,6 +13,7 @@ import {
 } from "#model/line-protocol/structured-points.ts";
 import { internShape } from "#model/shape.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 const COUNT = "stream\n|from().measurement('m')\n|httpOut('out')";
 
@@ -461,6 +462,7 @@ describe("a node that fails", () => {
       goType: "*test.BombNode",
       wants: "either",
       provides: "same",
+      traits: OPAQUE_TRAITS,
       doc: "Fails after a second.",
       options: () => undefined,
       start(_options, context) {

@@ -6,6 +6,7 @@ import { BatchCollectingNode, NOWHERE } from "#engine/receiver.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { promises } from "#test/cluster/rpc/fake-network.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 export const NOW_S = 1_800_000_000;
 export const STEP_S = 10;
@@ -163,6 +164,7 @@ export class Server {
       goType: "*pipeline.RecordNode",
       wants: "either",
       provides: "none",
+      traits: OPAQUE_TRAITS,
       doc: "Records its input.",
       options: () => undefined,
       start: () => new Recorder(this.results),

@@ -17,6 +17,7 @@ import type {
   Var,
   VarType,
 } from "#tick/environment.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 export const fakeLanguage: Language = {
   partitionTags: () => [],
@@ -91,6 +92,7 @@ function topicCall(topic: string): PropertyCall {
 function node(id: number, method: string, parents: readonly NodeDefinition[]): NodeDefinition {
   const type: NodeType = {
     goType: "*pipeline.FakeNode",
+    traits: OPAQUE_TRAITS,
     properties: [],
     method,
     desc: method,

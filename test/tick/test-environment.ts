@@ -10,6 +10,7 @@ import type {
   PropertySpec,
   TickEnvironment,
 } from "#tick/environment.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 const assignable = (name: string, type: ParamType, opens?: ObjectSpec): PropertySpec => ({
   name,
@@ -32,6 +33,7 @@ function node(goName: string, shape: Shape): NodeType {
   return {
     desc: shape.method,
     goType: `*pipeline.${goName}Node`,
+    traits: OPAQUE_TRAITS,
     params: [],
     doc: "",
     ...shape,

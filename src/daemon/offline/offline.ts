@@ -11,6 +11,7 @@ import { defineUdf } from "#engine/points/udf-node.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import type { NodeType, TickEnvironment } from "#tick/environment.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 /** A UDF of which only the name and output type are known. */
 export interface NamedUdf {
@@ -40,6 +41,7 @@ function namedType({ name, provides }: NamedUdf): NodeType {
     method: `@${name}`,
     desc: name,
     goType: "*pipeline.UDFNode",
+    traits: OPAQUE_TRAITS,
     params: [],
     properties: [],
     isOpen: true,

@@ -51,35 +51,6 @@ const NONE: Bounds = new Map();
 const COUNT_MAX = 2 ** 31;
 const LONGEST = Number.MAX_SAFE_INTEGER;
 
-/** Their result is one of the values of a field, or lies between them. */
-const SELECTORS = new Set([
-  "first",
-  "last",
-  "max",
-  "mean",
-  "median",
-  "min",
-  "mode",
-  "movingAverage",
-  "percentile",
-]);
-/** They pass the values of a group's points on. */
-const PASSING = new Set([
-  "alert",
-  "barrier",
-  "changeDetect",
-  "default",
-  "delete",
-  "httpOut",
-  "httpPost",
-  "log",
-  "sample",
-  "shift",
-  "sideload",
-  "union",
-  "window",
-]);
-
 export class DurationBounds {
   readonly hasOpaqueNode: boolean;
   /** True if `isInDoubt` can be true. */
@@ -154,10 +125,11 @@ function unknownOf(bounds: Bounds): Set<string> {
 }
 
 function isOpaque(node: NodeDefinition): boolean {
-  const { method } = node.type;
-  if (trackedFieldOf(node) !== undefined || SELECTORS.has(method)) return false;
+  const { method, traits } = node.type;
+  if (traits.state === "streak") return trackedFieldOf(node) === undefined;
   if (method === "delete") return new Calls(node.calls).last("tag") !== undefined;
-  return !PASSING.has(method) && !["eval", "join", "where"].includes(method);
+  // `stepOf` computes the results of `eval` and `join` again.
+  return traits.values === "other" && method !== "eval" && method !== "join";
 }
 
 function stepOf(node: NodeDefinition, context: NodeContext, records: boolean): Step {
@@ -178,7 +150,7 @@ function stepOf(node: NodeDefinition, context: NodeContext, records: boolean): S
         ),
       );
   }
-  if (!SELECTORS.has(method)) return merge;
+  if (node.type.traits.values !== "selected") return merge;
   const field = argument(node.args, 0, "string").value;
   const as = calls.string("as") ?? method;
   return (parents) => {

@@ -11,7 +11,8 @@
 import { FIRING_LEVELS, type Level, OK } from "#alert/level.ts";
 import type { Group, GroupId } from "#model/group.ts";
 import { Point } from "#model/point.ts";
-import type { NodeDefinition } from "#tick/environment.ts";
+import type { NodeDefinition, NodeType } from "#tick/environment.ts";
+import { namesSetBy, streakFieldOf } from "#tick/node-traits.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { Calls, strings } from "../calls.ts";
 import { type PointFilter, PointFilters } from "../filters/point-filters.ts";
@@ -52,22 +53,10 @@ interface RowEvidenceDeps {
   readonly services: EngineServices;
 }
 
-/** The default fields of the nodes that measure how long a condition has held. */
-const STREAK_FIELDS: Readonly<Record<string, string>> = {
-  stateCount: "state_count",
-  stateDuration: "state_duration",
-};
-
-/** The functions whose result is a count if their field is one. */
-const KEEPS_COUNT: ReadonlySet<string> = new Set([
-  "first",
-  "last",
-  "max",
-  "mean",
-  "median",
-  "min",
-  "movingAverage",
-]);
+/** True for a function whose result is taken for a count if its field is one. */
+function keepsCount({ method, traits }: NodeType): boolean {
+  return traits.values === "selected" && method !== "mode" && method !== "percentile";
+}
 
 const OPERANDS_MAX = 64;
 
@@ -98,28 +87,25 @@ export class RowEvidence {
     const filters = new PointFilters(services);
     const levels = counts.some(({ selectsFew }) => selectsFew) ? [] : readAlertOptions(node).levels;
     this.getsChangesOnly = above.some(
-      (one) => one.type.method === "changeDetect" && inputType(one) === "stream",
+      (one) => one.type.traits.drops === "repeats" && inputType(one) === "stream",
     );
     this.#ancestors = StatefulAncestors.of(node);
     this.#conditions = levels.map((one) => operandsOf(one).map((each) => filters.take(each)));
-    const namesOf = (defaults: Readonly<Record<string, string>>): readonly string[] =>
-      above.flatMap(({ calls, type }) => {
-        const name = defaults[type.method];
-        return name === undefined ? [] : (new Calls(calls).string("as") ?? name);
-      });
-    const counted = namesOf({ count: "count", sum: "sum" });
+    const counted = above
+      .filter(({ type }) => type.method === "count" || type.method === "sum")
+      .flatMap((one) => namesSetBy(one) ?? []);
     this.#emptyValues = new Map([
       ...counts.flatMap(({ emptyValues }) => [...emptyValues]),
       ...counted.map((name) => [name, 0] as const),
     ]);
     for (const { args, calls, type } of above.toSorted((a, b) => a.id - b.id)) {
-      const [field = ""] = KEEPS_COUNT.has(type.method) ? strings(args.slice(0, 1)) : [];
+      const [field = ""] = keepsCount(type) ? strings(args.slice(0, 1)) : [];
       const empty = this.#emptyValues.get(field);
       if (empty !== undefined)
         this.#emptyValues.set(new Calls(calls).string("as") ?? type.method, empty);
     }
     this.#measures = new Set(counts.flatMap(({ measures }) => measures));
-    this.#streakFields = new Set(namesOf(STREAK_FIELDS));
+    this.#streakFields = new Set(above.flatMap((one) => streakFieldOf(one) ?? []));
   }
 
   /**

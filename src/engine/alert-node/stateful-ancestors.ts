@@ -5,26 +5,16 @@
  */
 
 import type { NodeDefinition } from "#tick/environment.ts";
-import { argument, Calls } from "../calls.ts";
+import { type Retention, retentionOf, type Span, streakFieldOf } from "#tick/node-traits.ts";
 import { inputType } from "../node.ts";
 import { msOf } from "../runtime/task-memory.ts";
-
-/** A length of data time, followed by a number of results. */
-export interface Span {
-  readonly periodMs: number;
-  readonly results: number;
-}
 
 export interface Refill extends Span {
   /** The fields with durations and counts whose true start is unknown until they end. */
   readonly fields: readonly string[];
 }
 
-interface Memory {
-  /** The results that are partial after the node has started empty. */
-  readonly filling: Span;
-  /** How long an input affects the node's results. */
-  readonly lasting: Span;
+interface Memory extends Required<Pick<Retention, "filling" | "lasting">> {
   readonly field?: string;
 }
 
@@ -46,10 +36,10 @@ export class StatefulAncestors {
   /** Parents come before their children. */
   readonly #ancestors: readonly Ancestor[];
 
-  private constructor(ancestors: readonly Ancestor[], filters: readonly string[]) {
+  private constructor(ancestors: readonly Ancestor[], filters: readonly NodeDefinition[]) {
     this.#ancestors = ancestors;
     this.dropsResults = filters.length > 0;
-    this.dropsRepeats = filters.includes("changeDetect");
+    this.dropsRepeats = filters.some(({ type }) => type.traits.drops === "repeats");
   }
 
   /** Returns `undefined` if no node above can give partial results. */
@@ -67,8 +57,7 @@ export class StatefulAncestors {
     });
     if (!ancestors.some(({ field, afterGap }) => field !== undefined || !isEmpty(afterGap)))
       return undefined;
-    const filters = nodes.filter(hidesRefill).map(({ type }) => type.method);
-    return new StatefulAncestors(ancestors, filters);
+    return new StatefulAncestors(ancestors, nodes.filter(hidesRefill));
   }
 
   /** How long the results of a duration or count affect those of the nodes below it. */
@@ -119,16 +108,14 @@ export class StatefulAncestors {
   }
 }
 
-const FILTERS = new Set(["changeDetect", "sample", "where"]);
-
 /** True for a filter that can drop the result with which a window is full or a duration ends. */
 function hidesRefill(node: NodeDefinition): boolean {
-  const { method } = node.type;
-  if (!FILTERS.has(method) || inputType(node) !== "stream") return false;
+  const { drops } = node.type.traits;
+  if (drops === "none" || inputType(node) !== "stream") return false;
   return ancestorsOf(node).some(
     (above) =>
       above.type.method === "window" ||
-      (method === "changeDetect" && trackedFieldOf(above) !== undefined),
+      (drops === "repeats" && trackedFieldOf(above) !== undefined),
   );
 }
 
@@ -159,43 +146,14 @@ export function trackedFieldOf(node: NodeDefinition): string | undefined {
 function memoryOf(node: NodeDefinition): Memory | undefined {
   // Within batches, state starts again with each batch.
   if (node.parents.length === 0 || inputType(node) !== "stream") return undefined;
-  const tracks = (field: string): Memory => ({
-    filling: NONE,
-    lasting: NONE,
-    field: new Calls(node.calls).string("as") ?? field,
-  });
-  const keeps = (results: number): Memory => ({ filling: NONE, lasting: { ...NONE, results } });
-  switch (node.type.method) {
-    case "window":
-      return windowMemoryOf(node);
-    case "stateCount":
-      return tracks("state_count");
-    case "stateDuration":
-      return tracks("state_duration");
-    case "movingAverage":
-      return keeps(Number(argument(node.args, 1, "int").value) - 1);
-    case "derivative":
-    case "difference":
-      return keeps(1);
-    default:
-      return undefined;
-  }
+  const field = streakFieldOf(node);
+  if (field !== undefined) return { filling: NONE, lasting: NONE, field };
+  const { filling = NONE, lasting } = retentionOf(node);
+  return lasting && { filling, lasting };
 }
 
 /** The longest interval of the windows above the node, or 0. */
 export function windowEveryMs(node: NodeDefinition): number {
   const windows = ancestorsOf(node).filter(({ type }) => type.method === "window");
   return Math.max(0, ...windows.map(({ calls }) => msOf(calls, "every")));
-}
-
-function windowMemoryOf({ calls }: NodeDefinition): Memory {
-  const properties = new Calls(calls);
-  const periodMs = msOf(calls, "period");
-  const count = properties.count("periodCount") ?? 0;
-  const results = count > 0 ? Math.ceil(count / (properties.count("everyCount") ?? 1)) : 0;
-  const filling = { periodMs, results: Math.max(0, results - 1) };
-  return {
-    filling: properties.flag("fillPeriod") ? NONE : filling,
-    lasting: { periodMs, results },
-  };
 }

@@ -7,6 +7,7 @@
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
+import type { Span } from "#tick/node-traits.ts";
 import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { Period } from "../status/inexact-results.ts";
@@ -14,7 +15,7 @@ import { isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import { DurationBounds } from "./duration-bounds.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
-import { type Refill, type Span, StatefulAncestors } from "./stateful-ancestors.ts";
+import { type Refill, StatefulAncestors } from "./stateful-ancestors.ts";
 
 /** What remains of a `Refill`: first the time, then the results, and then the fields. */
 interface Progress {

@@ -15,6 +15,7 @@ import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import { internShape } from "#model/shape.ts";
+import type { NodeTraits } from "#tick/node-traits.ts";
 import { GroupLambdas } from "../groups/group-lambdas.ts";
 import { SeriesMemo } from "../groups/series-memo.ts";
 import type { ScaledResource, Scaler, ScalerSpec } from "../io-ports.ts";
@@ -26,6 +27,18 @@ import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import { savedList, savedNumber } from "../snapshots/snapshot.ts";
 import { leavesPresent } from "../time/timeline.ts";
 import type { ScalingOptions } from "./scaling-options.ts";
+
+export const AUTOSCALE_TRAITS: NodeTraits = {
+  scope: "group",
+  state: "other",
+  values: "other",
+  time: "present",
+  drops: "none",
+  makesGroups: false,
+  keepsPoints: false,
+  fieldArgument: "none",
+  sets: "unknown",
+};
 
 /** The resource that a point's tags name. */
 export interface Named {

@@ -5,7 +5,7 @@ import type { ScalerSpec } from "../io-ports.ts";
 import { type AnyNodeSpec, defineNode } from "../node.ts";
 import { value } from "../properties.ts";
 import { withReferences } from "../runtime/projection.ts";
-import { Autoscaler } from "./autoscaler.ts";
+import { AUTOSCALE_TRAITS, Autoscaler } from "./autoscaler.ts";
 import {
   nameIn,
   readName,
@@ -39,6 +39,7 @@ export function defineNamedScaling(spec: NamedScaling): AnyNodeSpec {
     doc,
     wants: "either",
     provides: "stream",
+    traits: AUTOSCALE_TRAITS,
     mustDrain: true,
     properties: [
       value(property, "string", `Name of the ${usually} to scale.`),

@@ -6,6 +6,7 @@ import type { Series } from "#model/series.ts";
 import { internShape } from "#model/shape.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { compileLambda } from "#tick/lambda/lambda.ts";
+import { timeUseOf } from "#tick/node-traits.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { ancestorsOf } from "../alert-node/stateful-ancestors.ts";
 import { Calls, lambdas, strings } from "../calls.ts";
@@ -24,27 +25,12 @@ export interface WaitingBranch {
   reads(series: Series): boolean;
 }
 
-/** Nodes that assume that points arrive in the order of their timestamps. */
-const TIMED_METHODS: ReadonlySet<string> = new Set([
-  "window",
-  "join",
-  "combine",
-  "flatten",
-  "stateCount",
-  "stateDuration",
-]);
 const TAG_PROPERTIES: ReadonlySet<string> = new Set(["idTag", "levelTag", "tag", "tags"]);
 
 const regroupsBatches = (node: NodeDefinition): boolean =>
   node.type.method === "groupBy" && inputType(node) === "batch";
 
-function isTimed(node: NodeDefinition): boolean {
-  const { goType, method } = node.type;
-  if (method === "alert")
-    return node.calls.some(({ name }) => name === "for" || name === "keepFiringFor");
-  if (goType.endsWith("InfluxQLNode")) return inputType(node) === "stream";
-  return TIMED_METHODS.has(method) || regroupsBatches(node);
-}
+const isTimed = (node: NodeDefinition): boolean => timeUseOf(node) === "ordered";
 
 /** The nodes that `isFirst` selects, and all nodes below them. */
 function fromFirst(
@@ -74,7 +60,7 @@ export function waitingBranchesOf(
   if (combining.length === 0) return [];
   // A sorter holds only single points with their original timestamps. If a parent emits batches or
   // changes the timing, the sorter goes above that parent.
-  const retimed = fromFirst(script, ({ type }) => /^(barrier|shift|trickle)$/.test(type.method));
+  const retimed = fromFirst(script, (node) => ["shifted", "timer"].includes(timeUseOf(node)));
   const first = new Set(combining);
   for (const { parents } of first)
     for (const one of parents) if (retimed.has(one) || outputType(one) === "batch") first.add(one);

@@ -3,29 +3,6 @@
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { GroupState } from "./group-state.ts";
 
-/**
- * Nodes that keep no per-group state between messages. All other nodes are assumed to be stateful.
- */
-const STATELESS: ReadonlySet<string> = new Set([
-  "batch",
-  "default",
-  "delete",
-  "from",
-  "groupBy",
-  "influxDBOut",
-  "kapacitorLoopback",
-  "log",
-  "noop",
-  "query",
-  "queryFlux",
-  "queryProm",
-  "querySQL",
-  "shift",
-  "sideload",
-  "stream",
-  "trickle",
-]);
-
 interface StatefulNode {
   readonly definition: NodeDefinition;
   readonly states: readonly GroupState<unknown>[];
@@ -34,7 +11,7 @@ interface StatefulNode {
 export function isEvictionLossless(nodes: readonly StatefulNode[]): boolean {
   return nodes.every(({ definition, states }) =>
     states.length === 0
-      ? STATELESS.has(definition.type.method)
+      ? definition.type.traits.state === "none"
       : states.every(({ codec }) => codec?.isDisposable === true),
   );
 }

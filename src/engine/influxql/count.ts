@@ -7,6 +7,7 @@ export const count: Aggregate = {
   name: "count",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: false,
   accepts: ANY,
   doc: "Counts the points.",
   empty: { type: "int", value: 0 },

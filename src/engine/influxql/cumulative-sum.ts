@@ -8,6 +8,8 @@ export const cumulativeSum: Transform = {
   name: "cumulativeSum",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: false,
+  affectedResults: () => undefined,
   accepts: NUMBERS,
   doc: "Computes the running total.",
   resultType: (input) => input,

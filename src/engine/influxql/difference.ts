@@ -9,6 +9,8 @@ export const difference: Transform = {
   name: "difference",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: false,
+  affectedResults: () => 1,
   accepts: NUMBERS,
   doc: "Computes the difference from the previous value.",
   resultType: (input) => input,

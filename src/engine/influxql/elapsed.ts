@@ -13,6 +13,8 @@ export const elapsed: Transform = {
   name: "elapsed",
   params: ["string", "duration"],
   fieldAt: 0,
+  staysInRange: false,
+  affectedResults: () => undefined,
   accepts: ANY,
   doc: "Computes the time since the previous point.",
   resultType: () => "int",

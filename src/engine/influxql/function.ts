@@ -39,6 +39,8 @@ export interface Reducer<R extends Reduction> extends Common {
 
 export interface Aggregate extends Reducer<Aggregator> {
   readonly kind: "aggregate";
+  /** True if the result is one of the values, or lies between them. */
+  readonly staysInRange: boolean;
   /** The result of a bucket without values; absent when there is none. */
   readonly empty?: { readonly type: FieldType; readonly value: FieldValue };
   resultType(input: FieldType): FieldType;
@@ -95,6 +97,10 @@ export interface Item {
 
 export interface Transform extends Common {
   readonly kind: "transform";
+  /** True if the result is one of the values, or lies between them. */
+  readonly staysInRange: boolean;
+  /** The number of later results that an unreliable value puts in doubt, if any. */
+  affectedResults(args: readonly TickValue[]): number | undefined;
   resultType(input: FieldType): FieldType;
   make(input: FieldType, args: readonly TickValue[]): Transformer;
   /** Set if the function compares timestamps. Returns the latest one in a saved state, in ms. */

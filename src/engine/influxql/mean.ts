@@ -8,6 +8,7 @@ export const mean: Aggregate = {
   name: "mean",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: true,
   accepts: NUMBERS,
   doc: "Computes the arithmetic mean.",
   resultType: () => "float",

@@ -9,6 +9,7 @@ export const median: Aggregate = {
   name: "median",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: true,
   accepts: NUMBERS,
   doc: "Computes the median.",
   singleKeepsTime: true,

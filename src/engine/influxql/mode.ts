@@ -19,6 +19,7 @@ export const mode: Aggregate = {
   name: "mode",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: true,
   accepts: NUMBERS,
   doc: "Finds the most frequent value.",
   singleKeepsTime: true,

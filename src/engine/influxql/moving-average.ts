@@ -12,6 +12,8 @@ export const movingAverage: Transform = {
   name: "movingAverage",
   params: ["string", "int"],
   fieldAt: 0,
+  staysInRange: true,
+  affectedResults: (args) => Number(argument(args, 1, "int").value) - 1,
   accepts: NUMBERS,
   doc: "Computes the moving average over a number of points.",
   resultType: () => "float",

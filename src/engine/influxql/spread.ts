@@ -9,6 +9,7 @@ export const spread: Aggregate = {
   name: "spread",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: false,
   accepts: NUMBERS,
   doc: "Computes the difference between the largest and the smallest value.",
   resultType: (input) => input,

@@ -9,6 +9,7 @@ export const stddev: Aggregate = {
   name: "stddev",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: false,
   accepts: NUMBERS,
   doc: "Computes the sample standard deviation.",
   resultType: () => "float",

@@ -8,6 +8,7 @@ export const sum: Aggregate = {
   name: "sum",
   params: ["string"],
   fieldAt: 0,
+  staysInRange: false,
   accepts: NUMBERS,
   doc: "Computes the sum.",
   empty: { type: "float", value: 0 },

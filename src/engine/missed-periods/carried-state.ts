@@ -15,32 +15,20 @@ import {
   takeSnapshot,
 } from "../snapshots/snapshot.ts";
 
-/** `changeDetect` is left out, because the task's alert has to see a change that lies in a gap. */
-const CARRYING_METHODS: ReadonlySet<string> = new Set([
-  "cumulativeSum",
-  "derivative",
-  "difference",
-  "elapsed",
-  "movingAverage",
-  "stateCount",
-  "stateDuration",
-  "window",
-]);
-
 /**
  * True if the node's result depends on earlier periods. With batches as input, a counter starts again
  * in each batch, so it carries no state.
  */
 export function carriesState(node: NodeDefinition): boolean {
   if (node.type.method === "alert") return readAlertOptions(node).forRule !== undefined;
-  return CARRYING_METHODS.has(node.type.method) && inputType(node) === "stream";
+  // The outcome of a condition stays, because the task's alert has to see a change in a gap.
+  const { state } = node.type.traits;
+  return (state === "history" || state === "streak") && inputType(node) === "stream";
 }
-
-const TIMING_METHODS: ReadonlySet<string> = new Set(["alert", "stateCount", "stateDuration"]);
 
 /** True if the node combines the values of several periods, rather than timing a condition. */
 export function accumulatesValues(node: NodeDefinition): boolean {
-  return carriesState(node) && !TIMING_METHODS.has(node.type.method);
+  return carriesState(node) && node.type.traits.state === "history";
 }
 
 export interface CarriedNodes {

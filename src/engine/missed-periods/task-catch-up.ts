@@ -2,6 +2,7 @@
 
 import { silentLog } from "#lib/log.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import { timeUseOf } from "#tick/node-traits.ts";
 import type { AlertStatus } from "../alert-node/alert-status.ts";
 import { Inhibitors } from "../alert-node/inhibitors.ts";
 import { type PastEvents, recordingPort } from "../alert-node/past-events.ts";
@@ -26,8 +27,8 @@ export interface CopyOf {
 }
 
 /** These nodes act on the present or on the clock, so copies omit them and their descendants. */
-const isOfPresent = ({ type: { method } }: NodeDefinition): boolean =>
-  method === "stats" || method.endsWith("Autoscale");
+const isOfPresent = (node: NodeDefinition): boolean =>
+  node.type.observesParent === true || timeUseOf(node) === "present";
 
 /** Only the copy that reports missed periods may send anything. */
 const NO_OUTPUTS: Pick<IoPorts, "points" | "posts"> = {

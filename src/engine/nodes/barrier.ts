@@ -37,6 +37,17 @@ export const barrier = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "group",
+    state: "other",
+    values: "kept",
+    time: "timer",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "none",
+  },
   doc: "Emits a barrier, which tells later nodes that time has advanced even though no points have arrived.",
   properties: [
     value("idle", "duration", "Emits a barrier when a group has received no points for this long."),

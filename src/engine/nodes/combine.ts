@@ -23,6 +23,7 @@ import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { list, value } from "../properties.ts";
 import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import { reportSkippedWork } from "../runtime/skipped-work.ts";
+import { msOf } from "../runtime/task-memory.ts";
 import { savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
 
 /** The work of merging one point into a combination. See `lib/work-meter.ts`. */
@@ -42,6 +43,18 @@ export const combine = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "stream",
+  traits: {
+    scope: "group",
+    state: "buffer",
+    retains: ({ calls }) => ({ bufferMs: msOf(calls, "tolerance") }),
+    values: "other",
+    time: "ordered",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "unknown",
+  },
   rest: "lambda",
   doc: "Combines points that have the same timestamp, and emits one point per combination.",
   properties: [

@@ -13,6 +13,7 @@ import type {
   PropertyCall,
   TickValue,
 } from "#tick/environment.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { argument, lambdas } from "../calls.ts";
 import { type AnyNodeSpec, defineNode } from "../node.ts";
@@ -43,6 +44,8 @@ export function makeDeadman(texts: DeadmanTexts): AnyNodeSpec {
     forTeams: true,
     wants: "either",
     provides: "stream",
+    // The nodes into which it expands have their own traits.
+    traits: OPAQUE_TRAITS,
     params: ["float", "duration"],
     rest: "lambda",
     expand: (call) => expand(call, texts),

@@ -36,6 +36,20 @@ export const defaultNode = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "kept",
+    time: "ignored",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: ({ calls }) =>
+      ["field", "tag"]
+        .flatMap((name) => new Calls(calls).all(name))
+        .map((args) => argument(args, 0, "string").value),
+  },
   doc: "Sets default values for missing fields and tags.",
   properties: [
     method("field", ["string", "any"], "Sets a default value for a field that is missing or null."),

@@ -27,6 +27,17 @@ export const deleteNode = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "kept",
+    time: "ignored",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "none",
+  },
   doc: "Removes fields and tags.",
   properties: [
     method("field", ["string"], "A field to remove."),

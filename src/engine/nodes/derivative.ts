@@ -35,6 +35,18 @@ export const derivative = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "group",
+    state: "history",
+    retains: () => ({ lasting: { periodMs: 0, results: 1 } }),
+    values: "other",
+    time: "ignored",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "number",
+    sets: ({ args, calls }) => [new Calls(calls).string("as") ?? argument(args, 0, "string").value],
+  },
   params: ["string"],
   doc: "Computes the rate of change of a field.",
   properties: [

@@ -43,6 +43,17 @@ export const flatten = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "group",
+    state: "other",
+    values: "other",
+    time: "ordered",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "unknown",
+  },
   doc: "Merges points that have the same timestamp into one point, and builds its field names from tag values.",
   properties: [
     list("on", "string", "Tags whose values form the field names."),

@@ -39,6 +39,17 @@ export const from = defineNode<Options>({
   forTeams: true,
   wants: "stream",
   provides: "stream",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "other",
+    time: "ignored",
+    drops: "none",
+    makesGroups: true,
+    keepsPoints: true,
+    fieldArgument: "none",
+    sets: "none",
+  },
   onlyParents: ["stream", "from"],
   doc: "Selects points from the stream by database, retention policy, measurement and condition, and groups them.",
   properties: [

@@ -14,7 +14,7 @@ import type { Point } from "#model/point.ts";
 import { Calls, strings } from "../calls.ts";
 import { Grouping, type GroupingRule, readDimensions } from "../groups/grouping.ts";
 import { BUFFERED_MESSAGES_MAX } from "../limits.ts";
-import { defineNode, type NodeContext, QUIET } from "../node.ts";
+import { defineNode, inputType, type NodeContext, QUIET } from "../node.ts";
 import { flag, list } from "../properties.ts";
 import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import type { BufferedPoints } from "../runtime/task-budget.ts";
@@ -33,6 +33,17 @@ export const groupBy = defineNode<GroupingRule>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "other",
+    time: (node) => (inputType(node) === "batch" ? "ordered" : "ignored"),
+    drops: "none",
+    makesGroups: true,
+    keepsPoints: true,
+    fieldArgument: "none",
+    sets: "none",
+  },
   rest: "any",
   doc: "Groups points by the given tags, or by all tags with *.",
   properties: [

@@ -44,6 +44,17 @@ export const influxDBOut = defineNode<Options>({
   goType: "*pipeline.InfluxDBOutNode",
   wants: "either",
   provides: "none",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "other",
+    time: "ignored",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "unknown",
+  },
   doc: "Writes points to InfluxDB.",
   properties: [
     value("cluster", "string", "Name of the [[influxdb]] entry to use."),

@@ -1,8 +1,10 @@
 /** Makes a node of each InfluxQL function; the code of these nodes is in `engine/reduce/`. */
 
+import type { NodeTraits, StateTraits } from "#tick/node-traits.ts";
+import { Calls } from "../calls.ts";
 import { type InfluxqlFunction, methodOf } from "../influxql/function.ts";
 import { INFLUXQL_FUNCTIONS } from "../influxql/registry.ts";
-import { type AnyNodeSpec, defineNode, type NodeContext, QUIET } from "../node.ts";
+import { type AnyNodeSpec, defineNode, inputType, type NodeContext, QUIET } from "../node.ts";
 import { flag, value } from "../properties.ts";
 import type { NodeInput } from "../receiver.ts";
 import { AggregateNode } from "../reduce/aggregate-node.ts";
@@ -23,6 +25,7 @@ function makeNode(fn: InfluxqlFunction): AnyNodeSpec {
     forTeams: true,
     wants: "either",
     provides: fn.kind === "multi" ? "batch" : fn.kind === "transform" ? "same" : "stream",
+    traits: traitsOf(fn),
     params: fn.params,
     ...(fn.rest === undefined ? {} : { rest: fn.rest }),
     doc: fn.doc,
@@ -38,6 +41,32 @@ function makeNode(fn: InfluxqlFunction): AnyNodeSpec {
     needs: ({ field }, below) => unionOf(fn.kind === "selector" ? below : NO_FIELDS, [field]),
     start: (call, context) => startNode(fn, call, context),
   });
+}
+
+function traitsOf(fn: InfluxqlFunction): NodeTraits {
+  const selects = fn.kind === "selector" || (fn.kind !== "multi" && fn.staysInRange);
+  return {
+    scope: "group",
+    ...stateOf(fn),
+    values: selects ? "selected" : "other",
+    time: (node) => (inputType(node) === "stream" ? "ordered" : "ignored"),
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: fn.accepts.includes("string") ? "any" : "number",
+    sets: ({ calls }) => [new Calls(calls).string("as") ?? fn.name],
+  };
+}
+
+function stateOf(fn: InfluxqlFunction): StateTraits {
+  if (fn.kind !== "transform") return { state: "other" };
+  return {
+    state: "history",
+    retains({ args }) {
+      const results = fn.affectedResults(args);
+      return results === undefined ? {} : { lasting: { periodMs: 0, results } };
+    },
+  };
 }
 
 function startNode(fn: InfluxqlFunction, call: FunctionCall, context: NodeContext): NodeInput {

@@ -17,6 +17,7 @@ import { type JoinFill, JoinGroups, type JoinOptions } from "../join/join-groups
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { list, method, value } from "../properties.ts";
 import { type BatchBegin, type NodeInput, sendPointOfRun } from "../receiver.ts";
+import { msOf } from "../runtime/task-memory.ts";
 
 export const join = defineNode<JoinOptions>({
   method: "join",
@@ -24,6 +25,18 @@ export const join = defineNode<JoinOptions>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "group",
+    state: "buffer",
+    retains: ({ calls }) => ({ bufferMs: msOf(calls, "tolerance") }),
+    values: "other",
+    time: "ordered",
+    drops: "none",
+    makesGroups: true,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "unknown",
+  },
   rest: "node",
   joinsArguments: true,
   doc: "Joins the data of several nodes by time and group.",

@@ -1,6 +1,6 @@
 /** Scales Kubernetes workloads based on the data, and emits a point for each change. */
 
-import { Autoscaler } from "../autoscale/autoscaler.ts";
+import { AUTOSCALE_TRAITS, Autoscaler } from "../autoscale/autoscaler.ts";
 import {
   nameIn,
   readName,
@@ -28,6 +28,7 @@ export const k8sAutoscale = defineNode<Options>({
   goType: "*pipeline.K8sAutoscaleNode",
   wants: "either",
   provides: "stream",
+  traits: AUTOSCALE_TRAITS,
   mustDrain: true,
   doc: "Changes the number of replicas in a Kubernetes cluster.",
   properties: [

@@ -29,6 +29,17 @@ export const kapacitorLoopback = defineNode<Options>({
   goType: "*pipeline.KapacitorLoopbackNode",
   wants: "either",
   provides: "none",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "other",
+    time: "ignored",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "unknown",
+  },
   doc: "Writes points back into Kapacitor, so that other tasks can read them.",
   properties: [
     value("database", "string", "Database to write to. Required."),

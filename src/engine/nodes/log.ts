@@ -22,6 +22,17 @@ export const log = defineNode<Options>({
   goType: "*pipeline.LogNode",
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "kept",
+    time: "ignored",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: true,
+    fieldArgument: "none",
+    sets: "none",
+  },
   doc: "Logs every point and passes it on.",
   properties: [
     value(

@@ -11,6 +11,7 @@ import { addDuration, formatTime } from "#lib/time.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
+import { QUERY_TRAITS } from "../batches/query-traits.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { usedNamesOf } from "../batches/used-names.ts";
 import { argument, Calls } from "../calls.ts";
@@ -28,6 +29,7 @@ export const queryFlux = defineNode<Options>({
   goType: "*pipeline.QueryFluxNode",
   wants: "batch",
   provides: "batch",
+  traits: QUERY_TRAITS,
   params: ["string"],
   onlyParents: ["batch"],
   doc: "Runs a Flux query on a schedule. Each table in the result becomes a batch.",

@@ -15,6 +15,7 @@ import { makeSeries } from "#model/series.ts";
 import type { NodeDefinition, PropertySpec } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
+import { QUERY_TRAITS } from "../batches/query-traits.ts";
 import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { argument, Calls } from "../calls.ts";
 import type {
@@ -69,6 +70,7 @@ export const queryProm = defineNode<Options>({
   },
   wants: "batch",
   provides: "batch",
+  traits: QUERY_TRAITS,
   params: ["string"],
   onlyParents: ["batch"],
   doc: "Runs a PromQL query on a schedule. Each series in the result becomes a batch.",

@@ -10,6 +10,7 @@ import { addDuration, formatTime } from "#lib/time.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
+import { QUERY_TRAITS } from "../batches/query-traits.ts";
 import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { usedNamesOf } from "../batches/used-names.ts";
 import { argument, Calls, strings, timerMs } from "../calls.ts";
@@ -33,6 +34,7 @@ export const querySql = defineNode<Options>({
     grants.sqlError(new Calls(calls).string("database") ?? "", team),
   wants: "batch",
   provides: "batch",
+  traits: QUERY_TRAITS,
   params: ["string"],
   onlyParents: ["batch"],
   doc: "Runs an SQL query on a schedule. Rows that have the same values in the tag columns form one batch.",

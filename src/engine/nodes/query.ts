@@ -15,6 +15,7 @@ import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 import { goTypeOf } from "#tick/values.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
+import { QUERY_TRAITS } from "../batches/query-traits.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { SeriesCensus } from "../batches/series-census.ts";
 import { argument, Calls } from "../calls.ts";
@@ -43,6 +44,7 @@ export const query = defineNode<Options>({
       : undefined,
   wants: "batch",
   provides: "batch",
+  traits: QUERY_TRAITS,
   params: ["string"],
   onlyParents: ["batch"],
   doc: "Runs an InfluxQL query on a schedule. Each series in the result becomes a batch.",

@@ -40,6 +40,20 @@ export const sideload = defineNode<Options>({
   goType: "*pipeline.SideloadNode",
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "point",
+    state: "none",
+    values: "kept",
+    time: "ignored",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: ({ calls }) =>
+      ["field", "tag"]
+        .flatMap((name) => new Calls(calls).all(name))
+        .map((args) => argument(args, 0, "string").value),
+  },
   doc: "Adds fields and tags from external files. The tags of each point determine which files are used.",
   properties: [
     value(

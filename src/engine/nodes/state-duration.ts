@@ -26,6 +26,17 @@ export const stateDuration = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "same",
+  traits: {
+    scope: "group",
+    state: "streak",
+    values: "kept",
+    time: "ordered",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: ({ calls }) => [new Calls(calls).string("as") ?? "state_duration"],
+  },
   params: ["lambda"],
   doc: "Measures how long a condition has been continuously true.",
   properties: [

@@ -18,6 +18,17 @@ export const trickle = defineNode({
   forTeams: true,
   wants: "either",
   provides: "stream",
+  traits: {
+    scope: "group",
+    state: "none",
+    values: "other",
+    time: "shifted",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: false,
+    fieldArgument: "none",
+    sets: "unknown",
+  },
   doc: "Converts batches to a stream by emitting their points one by one.",
   properties: [QUIET],
   refuses: ({ parent }) =>

@@ -12,6 +12,8 @@ import { type DurationNs, neg } from "#lib/int64.ts";
 import { addDuration, compareTime, type Time, truncateTime } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import type { Retention } from "#tick/node-traits.ts";
 import type { ClosingWindow } from "../batches/closing-window.ts";
 import { FOLDED_VALUES, TumblingWindow } from "../batches/tumbling-window.ts";
 import { Calls } from "../calls.ts";
@@ -22,6 +24,7 @@ import { RowFormats } from "../points/row-formats.ts";
 import { flag, value } from "../properties.ts";
 import { ForwardingNode, type NodeInput, sendBatch } from "../receiver.ts";
 import type { BufferedPoints } from "../runtime/task-budget.ts";
+import { msOf } from "../runtime/task-memory.ts";
 import type { QueueTarget } from "../snapshots/queue-reader.ts";
 import { POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import { savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
@@ -43,6 +46,18 @@ export const window = defineNode<Options>({
   forTeams: true,
   wants: "either",
   provides: "batch",
+  traits: {
+    scope: "group",
+    state: "history",
+    retains: retentionOf,
+    values: "collected",
+    time: "ordered",
+    drops: "none",
+    makesGroups: false,
+    keepsPoints: true,
+    fieldArgument: "none",
+    sets: "none",
+  },
   doc: "Collects points into batches, by time or by number of points.",
   properties: [
     value("period", "duration", "Length of a window."),
@@ -96,6 +111,19 @@ export const window = defineNode<Options>({
     throw new Error("unknown window type, period and periodCount are zero");
   },
 });
+
+function retentionOf({ calls }: NodeDefinition): Retention {
+  const properties = new Calls(calls);
+  const periodMs = msOf(calls, "period");
+  const count = properties.count("periodCount") ?? 0;
+  const results = count > 0 ? Math.ceil(count / (properties.count("everyCount") ?? 1)) : 0;
+  const filling = { periodMs, results: Math.max(0, results - 1) };
+  return {
+    bufferMs: periodMs + msOf(calls, "every"),
+    lasting: { periodMs, results },
+    ...(!properties.flag("fillPeriod") && { filling }),
+  };
+}
 
 /**
  * One group's time window: its points and its next emit time. They share one object to save memory.

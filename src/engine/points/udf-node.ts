@@ -11,6 +11,7 @@
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { PropertyCall, PropertySpec, TickValue } from "#tick/environment.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 import { BatchGroups } from "../batches/batch-groups.ts";
 import type {
   OpenUdf,
@@ -49,6 +50,7 @@ export function defineUdf(name: string, info: UdfInfo): AnyNodeSpec {
     goType: "*pipeline.UDFNode",
     wants: info.wants,
     provides: info.provides,
+    traits: OPAQUE_TRAITS,
     mustDrain: true,
     doc: "A function of the configuration.",
     properties: hasQuiet ? options : [...options, QUIET],

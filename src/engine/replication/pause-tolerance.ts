@@ -1,6 +1,7 @@
 /** How long the process can be paused before a task's results differ from those of other members. */
 
 import type { NodeDefinition } from "#tick/environment.ts";
+import { timeUseOf } from "#tick/node-traits.ts";
 import type { TaskDefinition } from "../ports.ts";
 import { msOf } from "../runtime/task-memory.ts";
 
@@ -9,13 +10,9 @@ export function pauseToleranceMs(
   { script, type }: TaskDefinition,
   nodes: readonly NodeDefinition[],
 ): number {
-  if (nodes.some(hasTimer) || /\bnow\s*\(/.test(script)) return 0;
+  if (nodes.some((node) => timeUseOf(node) === "timer") || /\bnow\s*\(/.test(script)) return 0;
   if (type === "stream") return Number.POSITIVE_INFINITY;
   // A shorter pause skips no query. It only delays one, as a slow database does.
   const queries = nodes.filter(({ parents }) => parents[0]?.parents.length === 0);
   return Math.min(...queries.map(({ calls }) => msOf(calls, "every"))) / 2;
-}
-
-function hasTimer({ type }: NodeDefinition): boolean {
-  return type.method === "stats" || type.method === "barrier";
 }

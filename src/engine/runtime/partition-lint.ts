@@ -15,26 +15,9 @@ import { readDimensions } from "../groups/grouping.ts";
 
 type Dimensions = readonly string[] | "*";
 
-/** Nodes whose outcome depends on one point alone. */
-const STATELESS: ReadonlySet<string> = new Set([
-  "stream",
-  "from",
-  "where",
-  "eval",
-  "default",
-  "delete",
-  "groupBy",
-  "noop",
-  "union",
-  "shift",
-  "log",
-  "httpOut",
-  "httpPost",
-  "influxDBOut",
-  "kapacitorLoopback",
-  "sideload",
-  "flatten",
-]);
+/** `flatten` combines points of one timestamp, and keeps nothing that a takeover must move. */
+const isStateless = ({ type }: NodeDefinition): boolean =>
+  type.traits.scope === "point" || type.method === "flatten";
 
 /** `tags` are the tags by which the source is partitioned. Empty if they are unknown. */
 export function partitionWarnings(
@@ -59,7 +42,7 @@ export function partitionWarnings(
       advice.push(
         `${node.name} keeps one state for all groups, and loses it when a partition moves`,
       );
-    if (STATELESS.has(method) || spanning.has(node) || dimensions === "*") continue;
+    if (isStateless(node) || spanning.has(node) || dimensions === "*") continue;
     const missing = tags.filter((tag) => !dimensions.includes(tag));
     if (missing.length === 0) continue;
     spanning.add(node);
@@ -78,7 +61,7 @@ export function orderWarnings(
   }: { readonly tags: readonly string[]; readonly hasSeveralTopics: boolean },
 ): readonly string[] {
   const isDelayed = (node: NodeDefinition): boolean =>
-    !STATELESS.has(node.type.method) || node.parents.some(isDelayed);
+    !isStateless(node) || node.parents.some(isDelayed);
   return nodes.flatMap((node) => {
     const { method } = node.type;
     if (method === "union" && node.parents.some(isDelayed))
@@ -181,7 +164,7 @@ function requiredValues(node: Expression, tag: string): readonly string[] {
 function combinationOf(node: NodeDefinition, tag: string, own?: Separation): string | undefined {
   const { method } = node.type;
   const values = [...node.args, ...node.calls.flatMap((call) => call.args)];
-  const combines = !STATELESS.has(method) || method === "flatten" || values.some(remembers);
+  const combines = node.type.traits.scope === "group" || values.some(remembers);
   if (combines && !own?.isGrouped && own?.only === undefined) return "does not group by";
   const inhibits = method === "alert" ? new Calls(node.calls).all("inhibit") : [];
   return inhibits.some((args) => !strings(args).slice(1).includes(tag))

@@ -5,6 +5,7 @@
 
 import type { Dbrp } from "#model/dbrp.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import { retentionOf } from "#tick/node-traits.ts";
 import { Calls } from "../calls.ts";
 import { REREAD_FOR_MS_MAX, TASK_MEMORY_MIN_MS } from "../limits.ts";
 import { isDeadman } from "../nodes/deadman.ts";
@@ -82,17 +83,7 @@ export class TaskMemories {
 const keyOf = ({ db, rp }: Dbrp): string => `${db}\0${rp}`;
 
 /** Returns how long a node buffers points, in ms. */
-function spanOf({ type, calls }: NodeDefinition): number {
-  switch (type.method) {
-    case "window":
-      return msOf(calls, "period") + msOf(calls, "every");
-    case "join":
-    case "combine":
-      return msOf(calls, "tolerance");
-    default:
-      return 0;
-  }
-}
+const spanOf = (node: NodeDefinition): number => retentionOf(node).bufferMs ?? 0;
 
 /** A `deadman` follows the clock, so no reread restores its delay. */
 function delayOf(node: NodeDefinition): number {

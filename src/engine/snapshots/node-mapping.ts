@@ -12,6 +12,8 @@ export interface MappedNode {
   readonly signature: NodeSignature | undefined;
   /** An alert node's ID template and named topic. */
   readonly alert: string | undefined;
+  /** See `storesCondition`. It is read only of the nodes of the current script. */
+  readonly storesCondition?: boolean;
 }
 
 export interface Predecessor {
@@ -19,9 +21,6 @@ export interface Predecessor {
   readonly index: number;
   readonly keepsState: boolean;
 }
-
-/** These nodes store the outcome of a condition, which the next point corrects. */
-const CONDITIONS = new Set(["alert", "changeDetect", "state_count", "state_duration"]);
 
 const roleOf = ({ alert, signature }: MappedNode): unknown => alert ?? signature?.source;
 
@@ -76,13 +75,16 @@ function isUnchanged(old: MappedNode | undefined, { kind, signature }: MappedNod
   );
 }
 
-function hasSameInput({ signature: old }: MappedNode, { kind, signature }: MappedNode): boolean {
+function hasSameInput(
+  { signature: old }: MappedNode,
+  { kind, signature, storesCondition }: MappedNode,
+): boolean {
   if (old === undefined || signature === undefined) return false;
   const hasSameGroups =
     old.grouping === signature.grouping || old.dimensions === signature.dimensions;
   // An alert node needs its groups to resolve the alerts of the old measurement.
   if (!hasSameGroups || (kind !== "alert" && !hasSameOrigin(old, signature))) return false;
-  return CONDITIONS.has(kind) || old.input === signature.input;
+  return storesCondition === true || old.input === signature.input;
 }
 
 /** Older snapshots have only `source`, which changes with every edit of a query. */

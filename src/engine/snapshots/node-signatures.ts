@@ -31,22 +31,6 @@ export interface NodeSignature {
   readonly reads?: readonly string[];
 }
 
-/** Nodes that filter, observe or annotate points, and leave their values as they are. */
-const PRESERVING = new Set([
-  "alert",
-  "barrier",
-  "default",
-  "delete",
-  "httpOut",
-  "httpPost",
-  "log",
-  "sideload",
-  "stateCount",
-  "stateDuration",
-  "where",
-]);
-const GROUPING = new Set(["from", "groupBy", "join", "stats", "union"]);
-
 /** The signature of a node's children. */
 interface Output extends Omit<NodeSignature, "settings" | "reads"> {
   readonly byName: boolean;
@@ -55,7 +39,7 @@ interface Output extends Omit<NodeSignature, "settings" | "reads"> {
 export function signaturesOf(nodes: readonly NodeDefinition[]): readonly NodeSignature[] {
   const outputs = new Map<NodeDefinition, Output>();
   return nodes.map((node, index) => {
-    const { method } = node.type;
+    const { method, traits } = node.type;
     const [parent, ...others] = node.parents.map((one) => outputs.get(one));
     const inherit = (key: Exclude<keyof Output, "byName" | "isQueried">): number => {
       if (others.length === 0) return parent?.[key] ?? 0;
@@ -74,11 +58,11 @@ export function signaturesOf(nodes: readonly NodeDefinition[]): readonly NodeSig
     // The counts that `stats` reports are the state of its direct parent.
     const input =
       method === "stats" ? hash(inherit("input"), node.parents[0]?.type.method) : inherit("input");
-    const preserves = PRESERVING.has(method) || onlyAddsFields(node);
+    const preserves = traits.values === "kept" || onlyAddsFields(node);
     const { grouper = -1, byName = false } = (others.length === 0 && parent) || {};
     // A join has no single grouper, so its buffered points cannot follow a moved `groupBy`.
     const dimensions = others.length === 0 ? inherit("dimensions") : grouping;
-    const makesGroups = isQuery || GROUPING.has(method);
+    const { makesGroups } = traits;
     const rule = makesGroups ? streamGroupingOf(node, byName) : undefined;
     const onlyRegroups = rule !== undefined && method === "groupBy";
     const passed = inherit("dimensions");
@@ -93,7 +77,7 @@ export function signaturesOf(nodes: readonly NodeDefinition[]): readonly NodeSig
       grouper: rule ? index : makesGroups ? -1 : grouper,
       byName: rule?.byName ?? byName,
     });
-    const totals = methodsBehindTotals(node, ({ type }) => PRESERVING.has(type.method));
+    const totals = methodsBehindTotals(node);
     const own = totals === undefined ? input : hash(...totals);
     const reads = method === "window" && { reads: fieldsReadBelow(node, nodes) };
     return {

@@ -39,9 +39,10 @@ export function planRestore(saved: TaskSnapshot, sources: SnapshotSources): Rest
   const names = saved.nodes.map((name, i) => alertNamesOf(name, saved.states[i]));
   const mapping = mapNodes(
     saved.nodes.map((name, i) => describe(name, layouts[i], names[i])),
-    sources.nodes.map(({ layout, parts }, i) =>
-      describe(sources.names[i] ?? "", layout, parts.at(-1)?.alert?.names),
-    ),
+    sources.nodes.map(({ layout, parts, storesCondition }, i) => ({
+      ...describe(sources.names[i] ?? "", layout, parts.at(-1)?.alert?.names),
+      storesCondition,
+    })),
   );
   const successors = new Map(mapping.map((old, i) => [old?.index, i]));
   let offset = 0;

@@ -15,12 +15,9 @@ const POINTS = "";
 
 /**
  * Returns the methods that compute the input of the node's running totals, or `undefined` if it
- * has none. Nodes for which `preserves` is true are skipped.
+ * has none.
  */
-export function methodsBehindTotals(
-  node: NodeDefinition,
-  preserves: (node: NodeDefinition) => boolean,
-): readonly string[] | undefined {
+export function methodsBehindTotals(node: NodeDefinition): readonly string[] | undefined {
   const fields = totalledFields(node);
   if (fields === undefined) return undefined;
   const wanted = new Map(node.parents.map((parent) => [parent, new Set([POINTS, ...fields])]));
@@ -28,7 +25,7 @@ export function methodsBehindTotals(
   while (wanted.size > 0) {
     const [last, names] = [...wanted].reduce((a, b) => (a[0].id > b[0].id ? a : b));
     wanted.delete(last);
-    const sources = [...names].map((name) => (preserves(last) ? undefined : sourcesOf(last, name)));
+    const sources = [...names].map((name) => sourcesOf(last, name));
     if (sources.some((some) => some !== undefined)) methods.push(last.type.method);
     const read = [...names].flatMap((name, i) => sources[i] ?? name);
     for (const parent of last.parents)
@@ -45,13 +42,11 @@ function totalledFields(node: NodeDefinition): readonly string[] | undefined {
 
 /** Returns the fields from which a node computes a field, or `undefined` if it passes it on. */
 function sourcesOf(node: NodeDefinition, field: string): readonly string[] | undefined {
+  const { values } = node.type.traits;
+  if (values === "kept" || values === "resampled") return undefined;
   const calls = new Calls(node.calls);
   const read = node.args.flatMap((arg) => (arg.kind === "string" ? arg.value : []));
   switch (node.type.method) {
-    case "changeDetect":
-    case "sample":
-    case "shift":
-      return undefined;
     case "groupBy":
       return inputType(node) === "stream" ? undefined : [field];
     case "derivative":

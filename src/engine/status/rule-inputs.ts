@@ -146,8 +146,6 @@ interface Path
   readonly isUnchanged: boolean;
 }
 
-const KEEPS_POINTS = new Set(["stream", "from", "where", "groupBy", "window", "log"]);
-
 function filterOf({ measurement, db, rp, where }: Path): StreamFilter {
   const text = where.map((one) => formatExpression(one.kind === "lambda" ? one.body : one));
   const tests = tagTestsOf(where);
@@ -185,7 +183,7 @@ function pathTo(node: NodeDefinition, paths: ReadonlyMap<NodeDefinition, Path>):
   const kind = QUERY_KINDS[method];
   const everyMs = kind !== undefined || method === "window" ? msOf(node.calls, "every") : 0;
   const [parent] = above;
-  const isUnchanged = KEEPS_POINTS.has(method) && above.every((path) => path.isUnchanged);
+  const isUnchanged = node.type.traits.keepsPoints && above.every((path) => path.isUnchanged);
   const from = method === "from" ? new Calls(node.calls) : undefined;
   const only = above.length > 1 ? undefined : parent;
   return {
@@ -212,7 +210,7 @@ function selects(node: NodeDefinition): boolean {
   const { method } = node.type;
   if (QUERY_KINDS[method] === "query")
     return SELECTIVE_QUERY.test(argument(node.args, 0, "string").value);
-  return method === "changeDetect" || conditionsOf(node).some(testsOutcome);
+  return node.type.traits.drops === "repeats" || conditionsOf(node).some(testsOutcome);
 }
 
 function testsOutcome(node: Expression): boolean {

@@ -13,6 +13,7 @@ import type { Point } from "#model/point.ts";
 import { type ReadRule, readRule } from "#rules/threshold/from-script.ts";
 import type { ThresholdPositions } from "#rules/threshold/threshold-positions.ts";
 import type { NodeDefinition, PropertyCall, ScriptResult } from "#tick/environment.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 export interface WatchedAlert {
   readonly node: NodeDefinition;
@@ -146,6 +147,7 @@ function watchSpec(alerts: ReadonlyMap<string, WatchedAlert>, seeing: Seeing): A
     goType: "*backtest.WatchNode",
     wants: "either",
     provides: "same",
+    traits: OPAQUE_TRAITS,
     hidden: true,
     doc: "Writes down what an alert judges.",
     options: ({ name }) => name,

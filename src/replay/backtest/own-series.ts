@@ -12,12 +12,13 @@ import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 
 export type Tags = Readonly<Record<string, string>>;
 
-/** Nodes whose output depends only on one point. */
-const PER_POINT: ReadonlySet<string> = new Set(
-  "stream batch from queryProm groupBy where default delete sideload shift union alert log httpOut httpPost influxDBOut".split(
-    " ",
-  ),
-);
+/** True if other series cannot affect the node's result for a point. */
+function isPerPoint({ parents, type: { method, traits } }: NodeDefinition): boolean {
+  // The lambdas of an `eval` may keep state.
+  return (
+    parents.length === 0 || method === "alert" || (traits.scope === "point" && method !== "eval")
+  );
+}
 
 /** True if the node puts different values of the tag in different groups. */
 function groupsBy(node: NodeDefinition, tag: string): boolean {
@@ -46,9 +47,7 @@ function overwrites({ calls, type }: NodeDefinition, tag: string): boolean {
 /** Keeps the tags by which the whole script can be narrowed. */
 function usableTags(nodes: readonly NodeDefinition[], series: readonly Tags[]): readonly Tags[] {
   const isUsable = (tag: string): boolean =>
-    nodes.every(
-      (node) => !overwrites(node, tag) && (PER_POINT.has(node.type.method) || groupsBy(node, tag)),
-    );
+    nodes.every((node) => !overwrites(node, tag) && (isPerPoint(node) || groupsBy(node, tag)));
   const usable = new Set([...new Set(series.flatMap(Object.keys))].filter(isUsable));
   return series.map((tags) =>
     Object.fromEntries(Object.entries(tags).filter(([tag]) => usable.has(tag))),

@@ -34,6 +34,7 @@ import { TickSyntaxError } from "#tick/diagnostic.ts";
 import type { NodeDefinition, ScriptResult, TickValue } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { missingReferenceIn } from "#tick/lambda/problems.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 import { varsFromJson } from "#tick/vars.ts";
 import { readBatches } from "../recordings/recorded-batch.ts";
 import { CaseError, type CaseFile, CHECKS, type Section } from "./case-file.ts";
@@ -294,6 +295,7 @@ class CaseRun {
       goType: "*test.CaptureNode",
       wants: "either",
       provides: "same",
+      traits: OPAQUE_TRAITS,
       hidden: true,
       doc: "Writes down what passes.",
       options: ({ name }) => name,

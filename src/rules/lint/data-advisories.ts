@@ -17,7 +17,6 @@ import type { ScriptWarning } from "#tick/lint/warnings.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { callsOf, referencesOf } from "#tick/syntax/inspect.ts";
 import {
-  AGGREGATES,
   groupingOf,
   joinedSchema,
   type PointSchema,
@@ -59,9 +58,6 @@ function checkData(
   return check;
 }
 
-const FIELD_ARGUMENTS = new Set([...AGGREGATES, "derivative", "changeDetect"]);
-const ANY_TYPE = new Set(["count", "distinct", "first", "last", "elapsed", "changeDetect"]);
-
 class DataCheck {
   readonly alertInputs: AlertInput[] = [];
   readonly #seen: SeenData;
@@ -98,7 +94,7 @@ class DataCheck {
         this.#checkLambda(value, scope, method !== "eval", position?.line ?? 1);
     this.#checkGrouping(node, input);
     if (!this.#isOptional) this.#checkFilter(node, input);
-    if (FIELD_ARGUMENTS.has(method)) this.#checkFieldArgument(node, input);
+    if (node.type.traits.fieldArgument !== "none") this.#checkFieldArgument(node, input);
     if (method === "alert") this.#checkAlert(node, input);
   }
 
@@ -163,7 +159,7 @@ class DataCheck {
     if (name === undefined) return;
     const line = position?.line ?? 1;
     this.#checkName(name, "field", schema, line);
-    const needsNumber = !ANY_TYPE.has(type.method);
+    const needsNumber = type.traits.fieldArgument === "number";
     const fieldType = schema.types.get(name);
     if (
       schema.tags.has(name)

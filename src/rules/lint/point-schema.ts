@@ -1,12 +1,12 @@
 /** Follows the fields and tags of received data through the nodes of a script. */
 
-import { argument, Calls, strings } from "#engine/calls.ts";
+import { Calls, strings } from "#engine/calls.ts";
 import { readDimensions } from "#engine/groups/grouping.ts";
-import { INFLUXQL_FUNCTIONS } from "#engine/influxql/registry.ts";
 import type { KnownMeasurement } from "#model/series-table.ts";
 import type { FieldType } from "#model/shape.ts";
-import type { NodeDefinition, TickValue } from "#tick/environment.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
 import type { LambdaType } from "#tick/lambda/value.ts";
+import { namesSetBy } from "#tick/node-traits.ts";
 import { statusTagsOf } from "../threshold/known-inputs.ts";
 
 /** The names that points may have. It errs towards too many, so that no correct rule is doubted. */
@@ -56,50 +56,8 @@ export function groupingOf(node: NodeDefinition) {
   return { dimensions: readDimensions(call.args), excluded, line: call.position?.line ?? 1 };
 }
 
-export const AGGREGATES: ReadonlySet<string> = new Set(INFLUXQL_FUNCTIONS.map(({ name }) => name));
-
-/** The nodes that add no names. */
-const FORWARDING = new Set(
-  "from where groupBy window log sample shift changeDetect barrier delete httpOut".split(" "),
-);
-
-const ALERT_OUTPUTS = [
-  "levelTag",
-  "idTag",
-  "levelField",
-  "idField",
-  "durationField",
-  "messageField",
-];
-
-const firstOf = (args: readonly TickValue[]): string => argument(args, 0, "string").value;
-
-/** The names that a node sets, or `undefined` if they cannot be told from the script. */
-function outputNames({ args, calls: made, type: { method } }: NodeDefinition) {
-  const calls = new Calls(made);
-  if (FORWARDING.has(method)) return [];
-  if (AGGREGATES.has(method)) return [calls.string("as") ?? method];
-  switch (method) {
-    case "eval":
-      return calls.strings("as") ?? [];
-    case "derivative":
-      return [calls.string("as") ?? firstOf(args)];
-    case "stateDuration":
-      return [calls.string("as") ?? "state_duration"];
-    case "stateCount":
-      return [calls.string("as") ?? "state_count"];
-    case "default":
-    case "sideload":
-      return [...calls.all("field"), ...calls.all("tag")].map(firstOf);
-    case "alert":
-      return ALERT_OUTPUTS.flatMap((name) => calls.string(name) ?? []);
-    default:
-      return undefined;
-  }
-}
-
 export function schemaAfter(node: NodeDefinition, input: PointSchema): PointSchema | undefined {
-  const names = outputNames(node);
+  const names = namesSetBy(node);
   if (names === undefined) return undefined;
   const computed = names.map((name) => [name, undefined] as const);
   const output =

@@ -11,6 +11,7 @@ import type { SnapshotStore } from "#engine/ports.ts";
 import { ForwardingNode } from "#engine/receiver.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine, type TestEngineOptions } from "#test/support/engine.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 const SCRIPT = `stream|from()
   |k8sAutoscale().resourceName('web').replicas(lambda: "v").increaseCooldown(1m).decreaseCooldown(1m)
@@ -124,6 +125,7 @@ test("barriers and deletions keep their place behind points that wait", async ()
     goType: "*test.SeeNode",
     wants: "either",
     provides: "same",
+    traits: OPAQUE_TRAITS,
     doc: "A test's node.",
     options: () => undefined,
     start: (_options, { out }) => {

@@ -6,6 +6,7 @@ import { defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import { ForwardingNode } from "#engine/receiver.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 50; i++) await Promise.resolve();
@@ -21,6 +22,7 @@ function setup(script = "stream|from().groupBy('h')|httpPost('http://localhost/'
     goType: "*test.SeeNode",
     wants: "either",
     provides: "same",
+    traits: OPAQUE_TRAITS,
     doc: "A test's node.",
     options: () => undefined,
     start: (_options, { out }) => {

@@ -9,6 +9,7 @@ import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
 import { type FakeResult, giving } from "#test/support/fake-ports.ts";
+import { OPAQUE_TRAITS } from "#tick/node-traits.ts";
 
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 50; i++) await Promise.resolve();
@@ -21,6 +22,7 @@ function seeing(seen: string[]) {
     goType: "*test.SeeNode",
     wants: "either",
     provides: "same",
+    traits: OPAQUE_TRAITS,
     doc: "A test's node.",
     options: () => undefined,
     start: (_options, { out }) => {

@@ -11,6 +11,7 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Result, Row } from "#model/result.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import { storesCondition } from "#tick/node-traits.ts";
 import type { Inhibitors } from "../../alert-node/inhibitors.ts";
 import type { TaskSorters } from "../../backlogs/task-sorters.ts";
 import { BatchGate } from "../../batches/batch-gate.ts";
@@ -319,6 +320,7 @@ export class Pipeline implements NodeDeps {
           isWatched: watched.has(node.name),
           aggregate: node.cardinality?.codec?.aggregate,
         },
+        storesCondition: storesCondition(node.definition),
         version: node.spec.stateVersion ?? 1,
         groups: node.states,
         parts: node.parts,
