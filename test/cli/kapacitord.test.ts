@@ -294,7 +294,7 @@ describe("run rejects", () => {
     const path = join(home, "latin1.conf");
     writeFileSync(path, Buffer.from([0x23, 0x0a, 0x23, 0xe9, 0x0a]));
     expect(lastLine(await kapacitord(["-config", path]))).toBe(
-      `run: parse config: ${path}:2: not UTF-8 text (byte 0xe9); it is probably Windows-1252 or another code page: save it as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8`,
+      `run: parse config: ${path}:2: not UTF-8 text; save it as UTF-8`,
     );
   });
 

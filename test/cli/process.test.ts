@@ -40,9 +40,7 @@ test("a full disk is reported", async () => {
   expect(ran).toEqual({ out: "3\n", err });
 });
 
-const NOT_UTF8 =
-  "not UTF-8 text (byte 0xff); it is probably Windows-1252 or another code page: save it as UTF-8, or convert it: " +
-  "iconv -f WINDOWS-1252 -t UTF-8";
+const NOT_UTF8 = "not UTF-8 text; save it as UTF-8";
 
 test("standard input is read, and must be text", async () => {
   const ran = await sh(`printf 'var x = \\377' | ${client} vet -; echo $?`);

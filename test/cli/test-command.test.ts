@@ -76,7 +76,7 @@ describe("kapacitor test", () => {
     const legacy = file("windows/b.case", "");
     writeFileSync(legacy, Buffer.from(caseText("").replace("# Twice", "# Z\xfcrich"), "latin1"));
     const { out } = await runCli(["kapacitor", "test", "-update", legacy]);
-    expect(out).toContain(`${legacy}:1: not UTF-8 text (byte 0xfc)`);
+    expect(out).toContain(`${legacy}:1: not UTF-8 text; save it as UTF-8`);
     expect(readFileSync(legacy, "latin1")).toContain("# Z\xfcrich");
   });
 

@@ -162,7 +162,7 @@ const FORMS: readonly (readonly [string, (text: string) => Uint8Array, RegExp?])
   [
     "in Windows-1252",
     (text) => Buffer.from(text, "latin1"),
-    /:\d+: not UTF-8 text \(byte 0xf[6c]\)/,
+    /:\d+: not UTF-8 text; save it as UTF-8/,
   ],
   ["with tabs", (text) => utf8(text.replaceAll(/^( {2,})/gm, "\t")), /[Tt]abs/],
   ["with spaces at line ends", (text) => utf8(text.replaceAll("\n", "  \n"))],

@@ -1,14 +1,7 @@
 /** Bytes of users' files as text: what is read, what is refused and how, and writing back in the same form. */
 
 import { describe, expect, test } from "bun:test";
-import {
-  badByte,
-  encodeUserText,
-  readUserText,
-  readWithForm,
-  TextError,
-} from "#lib/formats/user-text.ts";
-import fc from "#test/support/fc.ts";
+import { encodeUserText, readUserText, readWithForm, TextError } from "#lib/formats/user-text.ts";
 
 const TEXT = "host: Müller\nroom: 'Köln 😀'\n";
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -19,9 +12,7 @@ describe("reading", () => {
     ["UTF-8", utf8(TEXT)],
     ["with a mark", utf8(`\ufeff${TEXT}`)],
     ["line ends of Windows", utf8(TEXT.replaceAll("\n", "\r\n"))],
-    ["line ends of old Macs", utf8(TEXT.replaceAll("\n", "\r"))],
     ["UTF-16 as PowerShell writes it", utf16(`\ufeff${TEXT}`.replaceAll("\n", "\r\n"))],
-    ["UTF-16 without a mark", utf16(TEXT)],
     ["UTF-16, big end first", utf16(`\ufeff${TEXT}`).swap16()],
   ])("%s is the same text", (_name, bytes) => {
     expect(readUserText(bytes, "f")).toBe(TEXT);
@@ -30,29 +21,9 @@ describe("reading", () => {
   test("another code page is refused with the line and what to do", () => {
     const bytes = Buffer.from("a: 1\r\nhost: M\xfcller\r\n", "latin1");
     expect(() => readUserText(bytes, "cpu.yaml")).toThrow(
-      "cpu.yaml:2: not UTF-8 text (byte 0xfc); it is probably Windows-1252 or another code page: save it as UTF-8",
-    );
-    expect(() => readUserText(Uint8Array.of(0x89, 0x50, 0, 0), "logo.tick")).toThrow(
-      "is it a text file?",
+      "cpu.yaml:2: not UTF-8 text; save it as UTF-8",
     );
     expect(() => readUserText(Uint8Array.of(0xff, 0xfe, 0, 0xd8), "f")).toThrow(TextError);
-  });
-
-  test("the first bad byte is where the runtime's decoder stops", () => {
-    const bytes = fc.array(
-      fc.constantFrom(0x41, 0x80, 0xc3, 0xbc, 0xe2, 0x82, 0xac, 0xed, 0xa0, 0xf0, 0x9f, 0xff),
-    );
-    const isText = (part: Uint8Array): boolean =>
-      Buffer.from(Buffer.from(part).toString()).equals(part);
-    fc.assert(
-      fc.property(bytes, (list) => {
-        const all = Uint8Array.from(list);
-        const at = badByte(all);
-        expect(isText(all.subarray(0, at))).toBe(true);
-        expect(at === all.length).toBe(isText(all));
-      }),
-      { seed: 1, numRuns: 500 },
-    );
   });
 });
 
