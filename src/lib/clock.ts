@@ -6,7 +6,7 @@
  * sleep.
  */
 
-import { Heap } from "./heap.ts";
+import TinyQueue from "tinyqueue";
 import type { Time } from "./time.ts";
 
 /** Cancels a timer; calling it twice or after the timer fired does nothing. */
@@ -102,7 +102,7 @@ export class VirtualClock implements Clock {
   #mono = 0;
   #order = 0;
   #wall: Time;
-  readonly #heap = new Heap(compareEntries);
+  #heap = new TinyQueue([], compareEntries);
   #cancelled = 0;
 
   constructor(start: Time = { ms: 0, ns: 0 }) {
@@ -123,7 +123,7 @@ export class VirtualClock implements Clock {
   after(delayMs: number, run: () => void): Cancel {
     const at = this.#mono + delayMs;
     const entry = { at, order: this.#order++, run, isCancelled: false };
-    this.#heap.add(entry);
+    this.#heap.push(entry);
     return () => this.#cancel(entry);
   }
 
@@ -133,9 +133,9 @@ export class VirtualClock implements Clock {
   advance(ms: number): void {
     const end = this.#mono + ms;
     for (;;) {
-      const next = this.#heap.first;
+      const next = this.#heap.peek();
       if (next === undefined || next.at > end) break;
-      this.#heap.take();
+      this.#heap.pop();
       if (next.isCancelled) {
         this.#cancelled--;
         continue;
@@ -149,7 +149,7 @@ export class VirtualClock implements Clock {
 
   /** The time until the next timer is due, which may be a cancelled one. */
   get nextTimerMs(): number {
-    return Math.max(0, (this.#heap.first?.at ?? Infinity) - this.#mono);
+    return Math.max(0, (this.#heap.peek()?.at ?? Infinity) - this.#mono);
   }
 
   /** A fired timer counts as cancelled, so that cancelling it later does nothing. */
@@ -157,8 +157,9 @@ export class VirtualClock implements Clock {
     if (entry.isCancelled) return;
     entry.isCancelled = true;
     this.#cancelled++;
-    if (this.#cancelled * 2 <= this.#heap.size) return;
-    this.#heap.keep(({ isCancelled }) => !isCancelled);
+    if (this.#cancelled * 2 <= this.#heap.length) return;
+    const live = this.#heap.data.filter(({ isCancelled }) => !isCancelled);
+    this.#heap = new TinyQueue(live, compareEntries);
     this.#cancelled = 0;
   }
 }

@@ -1,5 +1,7 @@
 /** Suggests corrections for misspelled names. */
 
+import editDistance from "damerau-levenshtein";
+
 /** Returns the closest known name within two edits, or one edit for short names. */
 export function nearestName(wrong: string, known: Iterable<string>): string | undefined {
   const folded = wrong.toLowerCase();
@@ -7,7 +9,7 @@ export function nearestName(wrong: string, known: Iterable<string>): string | un
   let bestDistance = wrong.length <= 4 ? 2 : 3;
   for (const name of known) {
     if (Math.abs(name.length - wrong.length) >= bestDistance) continue;
-    const distance = editDistance(folded, name.toLowerCase());
+    const distance = editDistance(folded, name.toLowerCase()).steps;
     if (distance < bestDistance) {
       best = name;
       bestDistance = distance;
@@ -33,27 +35,3 @@ export function suggest(wrong: string | readonly string[], known: readonly strin
 }
 
 const plain = (word: string): string => word.toLowerCase().replaceAll(/[-_]/g, "");
-
-/** The edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
-function editDistance(a: string, b: string): number {
-  let beforeLast: number[] = [];
-  let last = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i++) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const same = a[i - 1] === b[j - 1];
-      let cost = Math.min(
-        (last[j] ?? 0) + 1,
-        (row[j - 1] ?? 0) + 1,
-        (last[j - 1] ?? 0) + (same ? 0 : 1),
-      );
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) {
-        cost = Math.min(cost, (beforeLast[j - 2] ?? 0) + 1);
-      }
-      row.push(cost);
-    }
-    beforeLast = last;
-    last = row;
-  }
-  return last[b.length] ?? 0;
-}

@@ -5,7 +5,7 @@
  * A cancelled timer stays in the heap until it is due, or until `cancel` compacts the heap.
  */
 
-import { Heap } from "./heap.ts";
+import TinyQueue from "tinyqueue";
 
 export interface HeapTimer {
   readonly at: number;
@@ -45,14 +45,14 @@ class Timer<T> implements Entry {
 }
 
 export class TimerHeap {
-  readonly #heap = new Heap(compareEntries);
+  #heap = new TinyQueue([], compareEntries);
   #order = 0;
   /** Calls to `cancel` since the last compaction. */
   #cancelled = 0;
 
   /** The number of live timers. Takes linear time. */
   get size(): number {
-    return this.#heap.items.filter(isLive).length;
+    return this.#heap.data.filter(isLive).length;
   }
 
   set(at: number, run: () => void): HeapTimer {
@@ -62,33 +62,34 @@ export class TimerHeap {
   /** Like `set`, but passes `subject` to `run`, which avoids allocating a closure per timer. */
   setFor<T>(subject: T, at: number, run: (subject: T) => void): HeapTimer {
     const timer = new Timer(at, this.#order++, run, subject);
-    this.#heap.add(timer);
+    this.#heap.push(timer);
     return timer;
   }
 
   cancel(timer: HeapTimer | undefined): void {
     if (timer === undefined || !timer.live) return;
     timer.live = false;
-    if (++this.#cancelled > COMPACT_AFTER && this.#cancelled * 2 > this.#heap.size) this.#compact();
+    if (++this.#cancelled > COMPACT_AFTER && this.#cancelled * 2 > this.#heap.length)
+      this.#compact();
   }
 
   /** Cancels all timers. */
   clear(): void {
-    for (const timer of this.#heap.items) timer.live = false;
+    for (const timer of this.#heap.data) timer.live = false;
     this.#compact();
   }
 
   /** Postpones all timers by the same amount, which preserves their order. */
   shift(ms: number): void {
-    for (const timer of this.#heap.items) timer.at += ms;
+    for (const timer of this.#heap.data) timer.at += ms;
   }
 
   /** Returns when the next live timer is due, or `undefined` if there is none. */
   nextAt(): number | undefined {
     for (;;) {
-      const { first } = this.#heap;
+      const first = this.#heap.peek();
       if (first === undefined || first.live) return first?.at;
-      this.#heap.take();
+      this.#heap.pop();
     }
   }
 
@@ -96,7 +97,7 @@ export class TimerHeap {
   takeDue(now: number): DueTimer | undefined {
     const at = this.nextAt();
     if (at === undefined || at > now) return undefined;
-    const timer = this.#heap.take();
+    const timer = this.#heap.pop();
     if (timer !== undefined) timer.live = false;
     return timer;
   }
@@ -108,7 +109,7 @@ export class TimerHeap {
   }
 
   #compact(): void {
-    this.#heap.keep(isLive);
+    this.#heap = new TinyQueue(this.#heap.data.filter(isLive), compareEntries);
     this.#cancelled = 0;
   }
 }

@@ -8,7 +8,7 @@
  * other times, points pass straight through.
  */
 
-import { Heap } from "#lib/heap.ts";
+import TinyQueue from "tinyqueue";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
@@ -72,7 +72,7 @@ export class BacklogSorter {
   isSuspended = false;
   readonly #context: NodeContext;
   readonly #backlogs: SenderBacklogs;
-  readonly #queues = new Map<string, Heap<Held>>();
+  readonly #queues = new Map<string, TinyQueue<Held>>();
   readonly #read = new WeakMap<HostProgress, ReadSamples>();
   /** The time up to which the hosts in `#overdue` have delivered. */
   #deliveredMs = NO_LIMIT;
@@ -106,13 +106,13 @@ export class BacklogSorter {
 
   /** The times of the waiting messages, if there are any. */
   get period(): Period | undefined {
-    const all = this.#queues.values().flatMap(({ items }) => items);
+    const all = this.#queues.values().flatMap(({ data }) => data);
     return spanning(all.map(({ timeMs }) => ({ fromMs: timeMs, toMs: timeMs })));
   }
 
   /** The time of the oldest point that waits with those of the group, or infinity. */
   oldestMs(group: Group): number {
-    return this.#queues.get(this.#keyOf(group.series))?.first?.timeMs ?? NO_LIMIT;
+    return this.#queues.get(this.#keyOf(group.series))?.peek()?.timeMs ?? NO_LIMIT;
   }
 
   /** True if results of this time can lack hosts. `points` is the write that is being evaluated. */
@@ -176,7 +176,7 @@ export class BacklogSorter {
 
   /** Returns rows of an edge's name, a group and its waiting points. */
   save(out: SnapshotWriter): readonly unknown[] {
-    const all = [...this.#queues.values()].flatMap(({ items }) => items.toSorted(byTime));
+    const all = [...this.#queues.values()].flatMap(({ data }) => data.toSorted(byTime));
     return [...this.edges].flatMap(([name, edge]) => {
       const own = all.filter(({ to }) => to === edge);
       return [...Map.groupBy(own, groupOf)].map(([group, items]) => {
@@ -217,7 +217,7 @@ export class BacklogSorter {
   }
 
   #mayPass(key: string, timeMs: number): boolean {
-    const oldestMs = this.#queues.get(key)?.first?.timeMs ?? NO_LIMIT;
+    const oldestMs = this.#queues.get(key)?.peek()?.timeMs ?? NO_LIMIT;
     return timeMs <= this.#watermarkMs(key) && timeMs < oldestMs;
   }
 
@@ -259,9 +259,9 @@ export class BacklogSorter {
     timeMs: number,
     timeNs: number,
   ): void {
-    const queue = this.#queues.get(key) ?? new Heap(byTime);
-    if (queue.size === 0) this.#queues.set(key, queue);
-    queue.add({
+    const queue = this.#queues.get(key) ?? new TinyQueue([], byTime);
+    if (queue.length === 0) this.#queues.set(key, queue);
+    queue.push({
       to,
       group,
       table: group.owner,
@@ -282,10 +282,11 @@ export class BacklogSorter {
   #release(key: string, untilMs: number, count: number): boolean {
     const queue = this.#queues.get(key);
     for (let i = 0; i < count; i++) {
-      if (queue?.first === undefined || queue.first.timeMs > untilMs) return false;
-      const held = queue.take() as Held;
+      const held = queue?.peek();
+      if (queue === undefined || held === undefined || held.timeMs > untilMs) return false;
+      queue.pop();
       this.#size--;
-      if (queue.size === 0) this.#queues.delete(key);
+      if (queue.length === 0) this.#queues.delete(key);
       if (typeof held.message === "function") held.message(groupOf(held));
       else sendPointOfRun(held.to, groupOf(held), held.message);
     }

@@ -6,7 +6,7 @@
  * 1,000 windows add no cost per point until they are due.
  */
 
-import { Heap } from "#lib/heap.ts";
+import TinyQueue from "tinyqueue";
 import type { Point } from "#model/point.ts";
 import type { ForkTarget } from "./fork.ts";
 
@@ -26,7 +26,7 @@ export interface TimedTask {
 }
 
 export class TimedTasks {
-  readonly #heap = new Heap<Due>((a, b) => a.ms - b.ms);
+  readonly #heap = new TinyQueue<Due>([], (a, b) => a.ms - b.ms);
   /** The earliest of all deadlines, in ms. */
   next = Number.POSITIVE_INFINITY;
 
@@ -40,9 +40,9 @@ export class TimedTasks {
   /** Delivers the point to all tasks whose deadline it has reached, unless they already have it. */
   pushToDue(point: Point, number: number): void {
     const reached: TimedTask[] = [];
-    for (let due = this.#heap.first; due !== undefined; due = this.#heap.first) {
+    for (let due = this.#heap.peek(); due !== undefined; due = this.#heap.peek()) {
       if (due.ms > point.timeMs) break;
-      this.#heap.take();
+      this.#heap.pop();
       if (due.timedTask.due === due) reached.push(due.timedTask);
     }
     for (const timedTask of reached) {
@@ -50,7 +50,7 @@ export class TimedTasks {
       if (timedTask.given === number) this.plan(timedTask);
       else this.give(timedTask, point, number);
     }
-    this.next = this.#heap.first?.ms ?? Number.POSITIVE_INFINITY;
+    this.next = this.#heap.peek()?.ms ?? Number.POSITIVE_INFINITY;
   }
 
   /** Updates the deadline of a set of tasks. */
@@ -60,7 +60,7 @@ export class TimedTasks {
     if (ms === timedTask.due?.ms) return;
     timedTask.due = ms === Number.POSITIVE_INFINITY ? undefined : { ms, timedTask };
     if (timedTask.due === undefined) return;
-    this.#heap.add(timedTask.due);
+    this.#heap.push(timedTask.due);
     if (ms < this.next) this.next = ms;
   }
 }
