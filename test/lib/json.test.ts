@@ -66,9 +66,14 @@ describe("an error in a multi-line text is reported with its line", () => {
     ['{\n"a": "x\n"}', 2],
     ["{\n'a': 1}", 2],
     ["[1,\n01]", 2],
+    ["[1,\n// comment\n2]", 2],
   ])("%j: %d", (text, line) => {
     const parsed = parseJson(text);
     expect(parsed.ok ? "" : parsed.error).toStartWith(`line ${line}: `);
+  });
+
+  test("extreme nesting is an error, not a stack overflow", () => {
+    expect(parseJson("[\n".repeat(500_000)).ok).toBe(false);
   });
 
   test("wherever it is", () => {

@@ -7,7 +7,6 @@
  */
 
 import { errorMessage } from "../errors.ts";
-import { jsonErrorLine } from "./json-error-position.ts";
 
 /** Characters that may need escaping. `JSON.stringify` decides which surrogates are unpaired. */
 const SPECIAL = /[\u0000-\u001f"\\<>&\u2028\u2029\ud800-\udfff]/;
@@ -164,9 +163,26 @@ export function parseJson(text: string): ParsedJson {
     return { ok: true, value: /\d{16}/.test(text) ? parseExact(text) : JSON.parse(text) };
   } catch (error) {
     const message = errorMessage(error);
-    const isLong = text.trimEnd().includes("\n");
-    return { ok: false, error: isLong ? `line ${jsonErrorLine(text)}: ${message}` : message };
+    const line = text.trimEnd().includes("\n") ? errorLine(text) : undefined;
+    return { ok: false, error: line === undefined ? message : `line ${line}: ${message}` };
   }
+}
+
+/** Finds the line of the first syntax error, which Bun's `JSON.parse` does not report. */
+function errorLine(text: string): number | undefined {
+  // The package's main file is a UMD module, whose imports the bundler cannot follow.
+  const { visit } = require("jsonc-parser/lib/esm/main.js") as typeof import("jsonc-parser");
+  let line: number | undefined;
+  const onError = (_code: unknown, offset: number): never => {
+    line = text.slice(0, offset).split("\n").length;
+    throw new SyntaxError();
+  };
+  try {
+    visit(text, { onError }, { disallowComments: true });
+  } catch {
+    // The parser has stopped at the first error, or the nesting has overflowed its stack.
+  }
+  return line;
 }
 
 function parseExact(text: string): unknown {
