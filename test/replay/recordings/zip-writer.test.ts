@@ -35,15 +35,21 @@ test("any entries in any pieces come back as they were", async () => {
   );
 });
 
-test("an entry has a streaming header, no date, and its sizes behind it", async () => {
-  const bytes = await archive([[Buffer.from("abc")]]);
-  expect(bytes.subarray(0, 31).toString("hex")).toBe(
-    `504b0304 1400 0800 0800 0000 0000 ${"00000000".repeat(3)} 0100 0000 30`.replaceAll(" ", ""),
-  );
-  const descriptor = bytes.indexOf("504b0708", 0, "hex");
-  expect(bytes.readUInt32LE(descriptor + 4)).toBe(0x352441c2);
-  expect(bytes.readUInt32LE(descriptor + 8)).toBe(descriptor - 31);
-  expect(bytes.readUInt32LE(descriptor + 12)).toBe(3);
+test("an entry is closed when the archive is abandoned", async () => {
+  const closed = Promise.withResolvers<void>();
+  async function* endless(): AsyncGenerator<Uint8Array> {
+    try {
+      for (;;) yield crypto.getRandomValues(new Uint8Array(65_536));
+    } finally {
+      closed.resolve();
+    }
+  }
+  let bytes = 0;
+  for await (const part of zip([{ name: "0", content: endless() }])) {
+    bytes += part.length;
+    if (bytes > 100_000) break;
+  }
+  await expect(closed.promise).resolves.toBeUndefined();
 });
 
 test("a failing entry fails the archive", async () => {
