@@ -11,6 +11,7 @@
  * throw `FluxCsvError`.
  */
 
+import type { ParseResult } from "papaparse";
 import { parseInt64 } from "#lib/int64.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { ColumnSeries, type ColumnSpec } from "./column-series.ts";
@@ -64,12 +65,9 @@ export class FluxCsvReader {
   push(text: string): ColumnSeries[] {
     const done: ColumnSeries[] = [];
     const all = this.#rest + text;
-    let from = 0;
-    for (let end = recordEnd(all, from); end >= 0; end = recordEnd(all, from)) {
-      this.#record(all.slice(from, end), done);
-      from = end + 1;
-    }
-    this.#rest = all.slice(from);
+    // The parser would take a quote at the end of a partial line for a malformed one.
+    const lines = all.slice(0, all.lastIndexOf("\n") + 1);
+    this.#rest = all.slice(this.#parse(lines, true, done));
     if (this.#rest.length > CHUNK_BYTES_MAX) throw new FluxCsvError("a line is too long");
     return done;
   }
@@ -77,20 +75,31 @@ export class FluxCsvReader {
   /** Ends the input and returns the last table. */
   end(): ColumnSeries[] {
     const done: ColumnSeries[] = [];
-    if (this.#rest !== "") this.#record(this.#rest, done);
+    if (this.#rest !== "") this.#parse(`${this.#rest}\n`, false, done);
     this.#rest = "";
     this.#closeTable(done);
     return done;
   }
 
-  #record(line: string, done: ColumnSeries[]): void {
-    const text = line.endsWith("\r") ? line.slice(0, -1) : line;
-    if (text === "") {
+  /** Reads the complete records, and returns the offset after the last one. */
+  #parse(text: string, hasMore: boolean, done: ColumnSeries[]): number {
+    const { Parser } = require("papaparse") as typeof import("papaparse");
+    const parser = new Parser({ delimiter: ",", newline: "\n" });
+    const { data, errors, meta }: ParseResult<string[]> = parser.parse(text, 0, hasMore);
+    if (errors[0]?.code === "MissingQuotes") throw new FluxCsvError("a quote is not closed");
+    if (errors.length > 0) throw new FluxCsvError("text behind a closing quote");
+    for (const cells of data) this.#record(cells, done);
+    return meta.cursor;
+  }
+
+  #record(cells: string[], done: ColumnSeries[]): void {
+    const last = cells.at(-1) ?? "";
+    if (last.endsWith("\r")) cells[cells.length - 1] = last.slice(0, -1);
+    if (cells.length === 1 && cells[0] === "") {
       this.#closeTable(done);
       this.#block = undefined;
       return;
     }
-    const cells = splitRecord(text);
     const first = cells[0] ?? "";
     if (first.startsWith("#")) {
       if (this.#block !== undefined) {
@@ -252,50 +261,4 @@ function toUnsigned(text: string): number | bigint | null {
   if (!/^\d{1,20}$/.test(text)) return null;
   const small = Number(text);
   return Number.isSafeInteger(small) ? small : BigInt(text);
-}
-
-/**
- * Returns the offset of the first unquoted newline after `from`, or −1 if the record is incomplete.
- */
-function recordEnd(text: string, from: number): number {
-  let end = text.indexOf("\n", from);
-  let quote = text.indexOf('"', from);
-  while (end >= 0 && quote >= 0 && quote < end) {
-    const close = closingQuote(text, quote + 1);
-    if (close < 0) return -1;
-    if (close > end) end = text.indexOf("\n", close);
-    quote = text.indexOf('"', close + 1);
-  }
-  return end;
-}
-
-/** Finds the closing quote, skipping doubled quotes. */
-function closingQuote(text: string, from: number): number {
-  let at = text.indexOf('"', from);
-  while (at >= 0 && text[at + 1] === '"') at = text.indexOf('"', at + 2);
-  return at;
-}
-
-function splitRecord(text: string): readonly string[] {
-  if (!text.includes('"')) return text.split(",");
-  const cells: string[] = [];
-  let at = 0;
-  for (;;) {
-    if (text[at] === '"') {
-      const close = closingQuote(text, at + 1);
-      if (close < 0) throw new FluxCsvError("a quote is not closed");
-      cells.push(text.slice(at + 1, close).replaceAll('""', '"'));
-      at = close + 1;
-      if (at < text.length && text[at] !== ",") {
-        throw new FluxCsvError("text behind a closing quote");
-      }
-    } else {
-      const comma = text.indexOf(",", at);
-      const end = comma < 0 ? text.length : comma;
-      cells.push(text.slice(at, end));
-      at = end;
-    }
-    if (at >= text.length) return cells;
-    at++;
-  }
 }
