@@ -6,22 +6,15 @@
  * first series.
  */
 
+import { BracketScanner, isOpening, OPEN_ARRAY, OPEN_OBJECT } from "#lib/formats/json-brackets.ts";
 import { PROM_REMARKS_LENGTH_MAX, PROM_SERIES_LENGTH_MAX } from "./limits.ts";
-
-const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
-const OPEN_LIST = 0x5b;
-const CLOSE_LIST = 0x5d;
-const OPEN_OBJECT = 0x7b;
-const CLOSE_OBJECT = 0x7d;
 
 /** Nesting depth of a series: inside the response, `data` and `result`. */
 const DEPTH = 3;
 
 export class SeriesSplitter {
   #depth = 0;
-  #isInString = false;
-  #isEscaped = false;
+  readonly #brackets = new BracketScanner();
   /** True if the open brackets are `{ { [`, as they are inside `data.result`. */
   #isResult = false;
   readonly #opened = [0, 0, 0];
@@ -33,25 +26,16 @@ export class SeriesSplitter {
   push(text: string): readonly string[] {
     const found: string[] = [];
     let from = 0;
-    // Use locals in the hot loop instead of reading private fields for every character.
-    let isInString = this.#isInString;
-    let isEscaped = this.#isEscaped;
-    for (let i = 0; i < text.length; i++) {
+    for (let i = this.#brackets.next(text, 0); i >= 0; i = this.#brackets.next(text, i + 1)) {
       const code = text.charCodeAt(i);
-      if (isInString) {
-        if (isEscaped) isEscaped = false;
-        else if (code === BACKSLASH) isEscaped = true;
-        else if (code === QUOTE) isInString = false;
-      } else if (code === QUOTE) {
-        isInString = true;
-      } else if (code === OPEN_OBJECT || code === OPEN_LIST) {
+      if (isOpening(code)) {
         if (this.#depth === DEPTH && this.#isResult && code === OPEN_OBJECT) {
           this.#appendEnvelope(text.slice(from, i));
           this.#series = "";
           from = i;
         }
         this.#open(code);
-      } else if (code === CLOSE_OBJECT || code === CLOSE_LIST) {
+      } else {
         this.#depth--;
         if (this.#depth !== DEPTH || this.#series === undefined) continue;
         found.push(this.#series + text.slice(from, i + 1));
@@ -59,8 +43,6 @@ export class SeriesSplitter {
         from = i + 1;
       }
     }
-    this.#isInString = isInString;
-    this.#isEscaped = isEscaped;
     const rest = text.slice(from);
     if (this.#series === undefined) this.#appendEnvelope(rest);
     else this.#series += rest;
@@ -80,7 +62,10 @@ export class SeriesSplitter {
       this.#opened[this.#depth] = code;
       const [first, second, third] = this.#opened;
       this.#isResult =
-        first === OPEN_OBJECT && second === OPEN_OBJECT && third === OPEN_LIST && this.#depth === 2;
+        first === OPEN_OBJECT &&
+        second === OPEN_OBJECT &&
+        third === OPEN_ARRAY &&
+        this.#depth === 2;
     }
     this.#depth++;
   }
