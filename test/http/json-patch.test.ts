@@ -41,6 +41,7 @@ describe("applyPatch", () => {
     [{ op: "remove", path: "/x" }, "missing value at /x"],
     [{ op: "replace", path: "/x", value: 1 }, "missing value at /x"],
     [{ op: "add", path: "/list/9", value: 1 }, "index out of range: 9"],
+    [{ op: "copy", from: "/foo", path: "/list/9" }, "index out of range: 9"],
     [{ op: "add", path: "/list/01", value: 1 }, "index out of range: 01"],
     [{ op: "add", path: "foo", value: 1 }, "path must begin with a slash: foo"],
     [{ op: "add", path: "/foo" }, "add /foo needs a value"],
