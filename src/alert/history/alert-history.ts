@@ -366,18 +366,24 @@ class Found {
     this.#slotOf(end).ends.push({ stage, handler, verdict, reason, atMs, by });
   }
 
-  /** A member can copy an outcome just before it records the same one itself. */
+  /**
+   * A member can copy an outcome and also record the same one itself. The first is kept, unless the
+   * second has the sender's note.
+   */
   #withoutCopies(ends: HistoryEnd[]): readonly HistoryEnd[] {
     const latest = new Map<string, HistoryEnd>();
-    return ends
-      .sort((a, b) => a.atMs - b.atMs)
-      .filter((end) => {
-        const before = latest.get(end.handler);
-        latest.set(end.handler, end);
-        if (before === undefined || endKey(before) !== endKey(end)) return true;
+    const kept = new Set<HistoryEnd>();
+    for (const end of ends.sort((a, b) => a.atMs - b.atMs)) {
+      const before = latest.get(end.handler);
+      if (before !== undefined && endKey(before) === endKey(end)) {
         if (end.verdict !== "sent") this.hasRepeatedObstacle = true;
-        return false;
-      });
+        if (before.reason !== "sent" || end.reason === "sent") continue;
+        kept.delete(before);
+      }
+      latest.set(end.handler, end);
+      kept.add(end);
+    }
+    return [...kept];
   }
 }
 

@@ -9,8 +9,11 @@ const HEAD = new RegExp(
 );
 const ID = new RegExp(String.raw`^\["\w",${STRING},(${STRING})`);
 const FIRST_STRING = new RegExp(`^${STRING}`);
-/** The stage and the handler of a successful send, its reason, and the member. */
-const SENT = new RegExp(`^("send",${STRING},"sent",)${STRING}(.*)$`, "s");
+/**
+ * A successful send without a note. Only the sender knows a note, so a line with one is copied. The
+ * identity omits the plain reason, because all members must compute the same hashes.
+ */
+const SENT = new RegExp(`^("send",${STRING},"sent",)"sent"(.*)$`, "s");
 /** An outcome that every owner records under its own name, such as waiting for a later step. */
 const PASSED = new RegExp(`^(${STRING},${STRING},"passed",${STRING},)${STRING}(.*)$`, "s");
 
@@ -57,7 +60,6 @@ export const idOfLine = (line: string): string => ID.exec(line)?.[1] ?? "";
 export function identityOf({ alert, dataNanos, kind, level, rest }: LineHead): string {
   if (kind === "a") return kind + alert + FIRST_STRING.exec(rest)?.[0];
   const event = kind + alert + dataNanos + level;
-  // Only the sender knows the receiver's response.
   return kind === "e" ? event : event + rest.replace(SENT, "$1$2").replace(PASSED, "$1$2");
 }
 

@@ -60,12 +60,12 @@ export interface HistoryQuery {
   readonly match: string;
   /**
    * Skips the entries that lack one of these strings as a tag value or a name, without decoding
-   * them. The events then have no outcomes. Older members ignore this filter.
+   * them. The events then have no outcomes.
    */
   readonly values?: readonly string[];
   /**
    * May leave out the outcome `unwanted`. A rota records it for each person who is not paged, which
-   * makes up most of the history. Older members ignore this.
+   * makes up most of the history.
    */
   readonly skipsUnwanted?: boolean;
   /** Inclusive, ms. */

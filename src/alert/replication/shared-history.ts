@@ -1,6 +1,6 @@
 /**
  * Copies the history lines that this member lacks from the other members, so that the history
- * outlives the member that wrote it.
+ * outlives the member that wrote it. A read first copies what is new, and is then answered locally.
  *
  * The owners of a topic write the same lines, so members first compare a checksum, then the hashes of
  * the lines after a cursor, and transfer only what is missing. Copies are passed on like any line.
@@ -24,6 +24,7 @@ import type {
   ActionLog,
   ActionQuery,
   Coverage,
+  HistoryReads,
   HistoryWatch,
 } from "../history/ports.ts";
 import { HISTORY_PULL_MS } from "../limits.ts";
@@ -38,6 +39,7 @@ import {
   unpackHashes,
   unpackLines,
 } from "./calls/pull-history.ts";
+import { encodeHistoryPage, readHistory } from "./calls/read-history.ts";
 
 export interface SharedHistoryDeps {
   readonly clock: Clock;
@@ -78,6 +80,14 @@ export class SharedHistory implements ActionLog {
   #cancel: Cancel = () => {};
   #isClosed = false;
 
+  /** The events of all members. */
+  readonly events: HistoryReads = {
+    read: async (query) => {
+      if (!query.isLocal) await this.#catchUp();
+      return this.#deps.history.read(query);
+    },
+  };
+
   constructor(deps: SharedHistoryDeps) {
     this.#deps = deps;
   }
@@ -108,6 +118,9 @@ export class SharedHistory implements ActionLog {
       await this.pullFrom(from);
       return {};
     });
+    serve(rpc, readHistory, async (_from, query) =>
+      encodeHistoryPage(await this.#deps.history.read(query), clock.now().ms),
+    );
     if (this.isEnabled) this.#cancel = every(clock, HISTORY_PULL_MS, () => this.#compareAll());
   }
 

@@ -1,7 +1,7 @@
 /** Opens the history of all members, and its marks. */
 
 import { MarkService } from "#alert/history/mark-service.ts";
-import { ClusterHistory } from "#alert/replication/cluster-history.ts";
+import type { HistoryReads } from "#alert/history/ports.ts";
 import { MARKS } from "#alert/replication/record-codecs.ts";
 import { SharedHistory } from "#alert/replication/shared-history.ts";
 import { marks as markKind } from "#alert/tables/marks.ts";
@@ -15,7 +15,7 @@ import type { Alerting } from "./alerting.ts";
 import type { Delivery } from "./delivery.ts";
 
 export interface History {
-  readonly history: ClusterHistory;
+  readonly history: HistoryReads;
   readonly actions: SharedHistory;
   readonly marks: MarkService;
 }
@@ -64,5 +64,5 @@ export function openHistory(
   const epoch = `${member.membership.boot} ${member.clock.now().ms}`;
   const actions = registry.add(new SharedHistory({ ...member, history, epoch, compression: Bun }));
   handlers.onSynced((peer) => void actions.pullFrom(peer));
-  return { actions, marks, history: registry.add(new ClusterHistory({ ...member, history })) };
+  return { actions, marks, history: actions.events };
 }

@@ -1,11 +1,13 @@
 /** The history of all members, as the member that is asked shows it. */
 
 import { expect, test } from "bun:test";
-import { outcomeOf } from "#alert/history/entry.ts";
+import { decodeEntry, outcomeOf } from "#alert/history/entry.ts";
 import { OK } from "#alert/level.ts";
-import { ClusterHistory } from "#alert/replication/cluster-history.ts";
+import { readHistory } from "#alert/replication/calls/read-history.ts";
+import { SharedHistory } from "#alert/replication/shared-history.ts";
+import { callPeer } from "#cluster/rpc/typed-calls.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { openHistory, read } from "#test/alert/history/support.ts";
+import { openHistory, passing, read } from "#test/alert/history/support.ts";
 import { event } from "#test/alert/support.ts";
 import { FakeNetwork, memberId } from "#test/cluster/rpc/fake-network.ts";
 
@@ -21,9 +23,9 @@ function members(aheadMs = 0) {
     const its = n === 2 ? other : clock;
     const own = openHistory(its, { self: member.id });
     const parts = { clock: its, rpc: member, membership: member, history: own };
-    const history = new ClusterHistory(parts);
-    history.open();
-    return { member, own, history };
+    const shared = new SharedHistory({ ...parts, epoch: "1", compression: Bun });
+    shared.open();
+    return { member, own, history: shared.events };
   };
   const [a, b] = [site(1), site(2)];
   for (const { member } of [a, b]) member.join("cluster", [1, 2]);
@@ -48,8 +50,10 @@ test("each member knows what the other has missed, page by page", async () => {
   expect(await ids(a, { limit: 4 })).toBe("e6 e5 e4 e3 …");
   const after = { topic: "t", id: "e3", level: 3, time: { ms: 3, ns: 0 } } as const;
   expect(await ids(a, { limit: 4, after })).toBe("e2 e1");
+  took(b, 7);
+  expect(await ids(a, { isLocal: true })).toBe("e6 e5 e4 e3 e2 e1");
   b.member.reachable = false;
-  expect(await ids(a)).toBe("e5 e4 e2 e1");
+  expect(await ids(a)).toBe("e6 e5 e4 e3 e2 e1");
 });
 
 test("a member's actions are shown by the clock of the member that is asked", async () => {
@@ -62,30 +66,39 @@ test("a member's actions are shown by the clock of the member that is asked", as
   expect([one?.atMs, one?.ends[0]?.atMs, one?.time.ms]).toEqual([NOW_MS, NOW_MS, 1]);
 });
 
-test("the member that sent a notification provides its entry, once", async () => {
+test.each([
+  ["before", NOW_MS - 1],
+  ["after", NOW_MS + 1],
+])("the sender's note is shown once, if it is dated %s the other member's entry", async (_, ms) => {
   const { a, b, clock, took } = members();
+  const reason = "sent: in a message with 2 others";
   took(a, 1);
   took(b, 1);
   const told = event({ id: "e1", time: { ms: 1, ns: 0 } });
-  a.own.recorder.step(told, { ...step, verdict: "failed", reason: "no_team" });
-  b.own.recorder.step(told, { ...step, verdict: "sent", reason: "sent" });
+  const early = { ms: NOW_MS - 10, ns: 0 };
+  a.own.recorder.step(told, { ...step, at: early, verdict: "failed", reason: "no_team" });
+  b.own.recorder.step(told, { ...step, at: { ms, ns: 0 }, verdict: "sent", reason });
   a.own.recorder.recordSentBy(told, "slack", b.member.id);
   for (const { history } of [a, b]) {
     const [one] = (await read(history, clock)).events;
     const ends = one?.ends.map((end) => [outcomeOf(end), end.reason, end.by]);
     expect(ends?.toSorted()).toEqual([
       ["failed", "no_team", memberId(1)],
-      ["told", "sent", memberId(2)],
+      ["told", reason, memberId(2)],
     ]);
-    expect(one?.ends.find(({ by }) => by === memberId(2))?.atMs).toBe(5);
+    expect(one?.ends.find(({ by }) => by === memberId(2))?.atMs).toBe(ms);
   }
 });
 
-test("a member of an earlier release is no error", async () => {
-  const { a, b, took, ids } = members();
-  took(a, 1);
-  b.member.lacks.add("read-history");
-  expect(await ids(a)).toBe("e1");
+test("a member of the previous release gets the page that it asks for", async () => {
+  const { a, b, clock, took } = members();
+  took(b, 1, 2);
+  const filter = { topics: [], ids: [], levels: [], match: "" };
+  const payload = { ...filter, since: null, until: null, limit: 1, digest: "0" };
+  const call = callPeer(a.member, readHistory, b.member.id, { payload, timeoutMs: 1_000 });
+  const { events, whole, now } = await passing(call, clock);
+  expect([whole, now]).toEqual([false, NOW_MS]);
+  expect(events.flat().map(decodeEntry)).toMatchObject([{ kind: "event", event: { id: "e2" } }]);
 });
 
 test("who took an alert is known to all, by the clock of the one that is asked", async () => {

@@ -1,19 +1,14 @@
 /**
- * `read-history`: returns a page of a member's alert history, unless it equals the caller's page.
+ * `read-history`: returns a page of a member's alert history. Only members of the previous release
+ * call it, so the next release can remove it.
  */
 
 import { Type } from "@sinclair/typebox";
 import { Now } from "#cluster/calls/payloads/record-payloads.ts";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { convert, listOf, nanoTime, nullable, Text, tuple } from "#lib/decoder.ts";
-import { nanosText } from "#lib/time.ts";
-import {
-  decodeEntry,
-  encodeEntry,
-  type HistoryEntry,
-  type HistoryEvent,
-} from "../../history/entry.ts";
-import type { HistoryPage, HistoryQuery } from "../../history/ports.ts";
+import { encodeEntry, type HistoryEvent } from "../../history/entry.ts";
+import type { HistoryPage } from "../../history/ports.ts";
 import { HISTORY_READ_MAX } from "../../limits.ts";
 import { LevelSchema } from "../../schemas.ts";
 
@@ -22,20 +17,6 @@ const NAMES_MAX = 10_000;
 
 /** Maximum number of history entries accepted for one event. */
 const ENDS_MAX = 10_000;
-
-export interface HistoryRequest {
-  readonly query: HistoryQuery;
-  /** Checksum of the caller's own page. */
-  readonly digest: string;
-}
-
-/** `undefined` means that the page equals the caller's. */
-export type HistoryResponse =
-  | (HistoryPage & {
-      /** The callee's wall clock in ms. Older releases omit it. */
-      readonly now?: number | undefined;
-    })
-  | undefined;
 
 const WireRequest = Type.Object({
   topics: listOf(Text, NAMES_MAX),
@@ -51,51 +32,23 @@ const WireRequest = Type.Object({
   after: Type.Optional(tuple({ time: nanoTime(), topic: Text, id: Text, level: LevelSchema })),
 });
 
-const WirePage = Type.Object({
-  events: listOf(
-    convert(listOf(convert(Text, decodeEntry), ENDS_MAX), joinEntries),
-    HISTORY_READ_MAX,
-  ),
-  whole: Type.Boolean(),
-  now: Now,
-});
-
 export const readHistory = defineCall({
   number: 22,
   name: "read-history",
-  request: convert(WireRequest, ({ digest, since, until, ...query }) => ({
-    query: { ...query, sinceMs: since ?? -Infinity, untilMs: until ?? Infinity },
-    digest,
+  request: convert(WireRequest, ({ since, until, ...query }) => ({
+    ...query,
+    sinceMs: since ?? -Infinity,
+    untilMs: until ?? Infinity,
   })),
-  response: Type.Union([
-    convert(Type.Object({ same: Type.Literal(true) }), () => undefined),
-    convert(WirePage, ({ events, whole, now }) => ({ events, isWhole: whole, now })),
-  ]),
+  response: Type.Object({
+    events: listOf(listOf(Text, ENDS_MAX), HISTORY_READ_MAX),
+    whole: Type.Boolean(),
+    now: Now,
+  }),
 });
 
-export function encodeHistoryRequest({ query, digest }: HistoryRequest) {
-  const { topics, ids, levels, match, sinceMs, untilMs, limit, after } = query;
-  return {
-    topics,
-    ids,
-    levels,
-    match,
-    since: encodeBound(sinceMs),
-    until: encodeBound(untilMs),
-    limit,
-    digest,
-    ...(query.values && { values: query.values }),
-    ...(query.skipsUnwanted && { skipsUnwanted: true }),
-    ...(after === undefined
-      ? {}
-      : { after: [nanosText(after.time.ms, after.time.ns), after.topic, after.id, after.level] }),
-  };
-}
-
-export function encodeHistoryResponse(response: HistoryResponse) {
-  if (response === undefined) return { same: true } as const;
-  const { events, isWhole, now } = response;
-  return { events: events.map(eventLines), whole: isWhole, ...(now === undefined ? {} : { now }) };
+export function encodeHistoryPage({ events, isWhole }: HistoryPage, now: number) {
+  return { events: events.map(eventLines), whole: isWhole, now };
 }
 
 /** Encodes an event, its delivery outcomes and its acknowledgements in their stored format. */
@@ -109,16 +62,4 @@ function eventLines(event: HistoryEvent): readonly string[] {
       encodeEntry({ kind: "assignee", assignee: { ...of, ...one } }),
     ),
   ];
-}
-
-function joinEntries([first, ...others]: readonly (HistoryEntry | undefined)[]): HistoryEvent {
-  if (first?.kind !== "event") throw new Error("expected an event in the first line");
-  const ends = others.flatMap((entry) => (entry?.kind === "end" ? [entry.end] : []));
-  const assignees = others.flatMap((entry) => (entry?.kind === "assignee" ? [entry.assignee] : []));
-  return { ...first.event, ends, ...(assignees.length === 0 ? {} : { assignees }) };
-}
-
-/** JSON cannot represent Infinity, so an unbounded end of the range is sent as null. */
-function encodeBound(ms: number): number | null {
-  return Number.isFinite(ms) ? Math.trunc(ms) : null;
 }
