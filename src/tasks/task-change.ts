@@ -6,7 +6,7 @@
  * details. Unknown keys are ignored.
  */
 
-import { TaskBody, TemplateBody } from "#api/tasks.ts";
+import { TaskBody, type TemplateBody } from "#api/tasks.ts";
 import { isTinyDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { invalid } from "#lib/request-error.ts";
@@ -52,11 +52,6 @@ export function taskChangeOf(body: TaskBody, language: Language): TaskChange {
     vars: readVars(body.vars ?? {}, language),
     ...(typeof body.cluster === "boolean" ? { cluster: body.cluster } : {}),
   };
-}
-
-/** Reads a template body. Throws as `parseTaskChange` does. */
-export function parseTemplateChange(input: unknown): TemplateChange {
-  return templateChangeOf(checked(TemplateBody, input));
 }
 
 export function templateChangeOf(body: TemplateBody): TemplateChange {

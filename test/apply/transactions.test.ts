@@ -5,7 +5,7 @@ import type { DesiredState } from "#api/definitions.ts";
 import { APPLY_RETRY_MS } from "#apply/limits.ts";
 import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import { KINDS } from "#definitions/kinds/registry.ts";
-import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
+import { parseTaskChange, templateChangeOf } from "#tasks/task-change.ts";
 import { promises } from "#test/cluster/rpc/fake-network.ts";
 import { sized } from "#test/support/full.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
@@ -268,8 +268,8 @@ describe("share-by-default", () => {
       );
     await define({ id: "api" });
     await define({ id: "own", cluster: false });
-    await cluster.run(templates.create(parseTemplateChange({ id: "unused", script: script("m") })));
-    await cluster.run(templates.update("unused", parseTemplateChange({ id: "renamed" })));
+    await cluster.run(templates.create(templateChangeOf({ id: "unused", script: script("m") })));
+    await cluster.run(templates.update("unused", templateChangeOf({ id: "renamed" })));
     const file = (kind: "task" | "template") => ({
       kind,
       path: "f.tick",
@@ -335,7 +335,7 @@ describe("several members at once", () => {
       const spec = { topic: "t", id: "x", kind: "log", match: "", options: { path: `/${name}` } };
       return [
         await cluster.run(tasks.create(parseTaskChange(body, language))),
-        await cluster.run(templates.create(parseTemplateChange(body))),
+        await cluster.run(templates.create(templateChangeOf(body))),
         await cluster.run(handlers.create(spec, false)),
       ].map((result) => /already exists/.test(result.message ?? result.error));
     };

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { put, StorageError } from "#storage/store.ts";
-import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
+import { parseTaskChange, templateChangeOf } from "#tasks/task-change.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { taskKind } from "#tasks/task-store.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
@@ -14,7 +14,7 @@ import { GONE_MS, RETURN_MS, TaskCluster, type TaskMemberSite } from "./task-clu
 
 const good = 'dbrp "d"."r" stream|from()';
 const change = (fields: object) => parseTaskChange(fields, fakeLanguage);
-const template = (fields: object) => parseTemplateChange(fields);
+const template = (fields: object) => templateChangeOf(fields);
 
 function define(site: TaskMemberSite, fields: object = {}) {
   const body = { id: "a", script: good, status: "enabled", cluster: true, ...fields };

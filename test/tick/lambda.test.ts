@@ -312,12 +312,9 @@ describe("scopes", () => {
     ]);
   });
 
-  test("introspection identifies tag-only and stateful lambdas", () => {
-    const isTag = (name: string): boolean => name === "h";
-    expect(lambdaOf("\"h\" == 'a'").usesOnlyTags(isTag)).toBe(true);
-    expect(lambdaOf('"h" == \'a\' AND "v" > 1').usesOnlyTags(isTag)).toBe(false);
-    expect(lambdaOf("\"h\" == 'a' AND count() > 1").usesOnlyTags(isTag)).toBe(false);
-    expect(lambdaOf('hour("time") > 1').usesOnlyTags(() => true)).toBe(false);
+  test("introspection identifies pure and stateful lambdas", () => {
+    expect(lambdaOf("\"h\" == 'a'").isPure).toBe(true);
+    expect(lambdaOf("\"h\" == 'a' AND count() > 1").isPure).toBe(false);
     expect(lambdaOf('sigma("v") > 1.0').isStateful).toBe(true);
     expect(lambdaOf('"b" > 1 AND "a" > 2 AND "b" < 9').references).toEqual(["b", "a"]);
   });

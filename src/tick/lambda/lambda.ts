@@ -115,11 +115,6 @@ export class Lambda {
     return this.#variants?.size ?? 0;
   }
 
-  /** True if the expression is pure and references only tags, according to `isTag`. */
-  usesOnlyTags(isTag: (name: string) => boolean): boolean {
-    return this.isPure && this.references.every((name) => name !== TIME_NAME && isTag(name));
-  }
-
   /** Creates a root state. See `LambdaState` for how groups share state. */
   newState(services: LambdaServices): LambdaState {
     const context = this.isStateful ? freshContext(services) : sharedContext(services);

@@ -6,7 +6,7 @@ import { CRITICAL, WARNING } from "#alert/level.ts";
 import { LOAD_LATER_MS, LOAD_RETRIES_MAX, LOAD_RETRY_MS } from "#apply/limits.ts";
 import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { fileIssues } from "#health/checks/files.ts";
-import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
+import { parseTaskChange, templateChangeOf } from "#tasks/task-change.ts";
 import { promises } from "#test/cluster/rpc/fake-network.ts";
 import { type FakeServices, fakeServices } from "#test/http/support/fake-services.ts";
 
@@ -85,7 +85,7 @@ test("tasks follow the dbrp that a changed template names", async () => {
   const { services } = world({});
   const { tasks, templates } = services;
   const script = (db: string): string => `dbrp "${db}"."r" stream|from()`;
-  const template = (text: string) => parseTemplateChange({ id: "tm", script: text });
+  const template = (text: string) => templateChangeOf({ id: "tm", script: text });
   await templates.create(template(script("old")));
   await tasks.create(parseTaskChange({ id: "a", "template-id": "tm" }, services.language));
   expect(tasks.get("a")?.dbrps).toEqual([{ db: "old", rp: "r" }]);

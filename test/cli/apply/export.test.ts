@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { FileNames } from "#definitions/definition-names.ts";
-import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
+import { parseTaskChange, templateChangeOf } from "#tasks/task-change.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";
 import { DefinitionWorld } from "./world.ts";
@@ -119,7 +119,7 @@ test("after an export there is no diff, and applying it restores an empty server
       const { services } = world;
       for (const one of templates)
         await services.templates.create(
-          parseTemplateChange({
+          templateChangeOf({
             id: one,
             script: `// ${one}\nvar t = ''\n\nstream\n    |from()\n`,
           }),
