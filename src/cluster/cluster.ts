@@ -58,6 +58,11 @@ export interface ClusterSetup extends SwimSetup {
    * default, all offers are accepted.
    */
   readonly rejectJoin?: (token: string | undefined) => string | undefined;
+  /**
+   * Returns a reason not to add the server at the address. It runs before the offer, because a
+   * server that has joined stops sending notifications when it is removed again.
+   */
+  readonly rejectMember?: (rpcAddress: string) => Promise<string | undefined>;
   /** True if this member joins a cluster only with a token. */
   readonly needsToken?: boolean;
   /** Issues a join token for a member that knows the join secret. */
@@ -311,6 +316,7 @@ export class Cluster implements Membership {
       caughtUp: async (member) => this.#setup.caughtUp?.(member),
       handOver: (why) => this.#handOver(why),
       rejectJoin: (token) => this.#setup.rejectJoin?.(token),
+      rejectMember: async (address) => this.#setup.rejectMember?.(address),
     });
     this.#join = join;
     const [setup, driver] = [this.#setup, this.#driver];

@@ -90,6 +90,8 @@ export interface JoinDeps {
   handOver(why: "leaving" | "removed"): Promise<void>;
   /** See `ClusterSetup.rejectJoin`. */
   rejectJoin(token: string | undefined): string | undefined;
+  /** See `ClusterSetup.rejectMember`. */
+  rejectMember(rpcAddress: string): Promise<string | undefined>;
 }
 
 export class Join {
@@ -162,7 +164,11 @@ export class Join {
     };
     let response: JoinResponse;
     try {
-      response = parseJoinResponse(await this.#offers.send(rpcAddress, offer, needsEncryption));
+      const error = await this.#deps.rejectMember(rpcAddress);
+      response =
+        error === undefined
+          ? parseJoinResponse(await this.#offers.send(rpcAddress, offer, needsEncryption))
+          : { ok: false, error };
     } catch (error) {
       throw new Error(`could not reach member at ${rpcAddress}: ${errorMessage(error)}`);
     }

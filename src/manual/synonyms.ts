@@ -36,6 +36,7 @@ export const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
       "acknowledgment",
       "ack",
       "escalate",
+      "escalation",
       "escalation policy",
       "reassign",
       "reminder",
@@ -52,6 +53,7 @@ export const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ["install.md", ["installation", "uninstall", "systemd", "service"]],
   ["install.md#file-locations", ["data directory", "log file", "configuration file"]],
   ["install.md#run-a-container", ["docker", "container", "podman"]],
+  ["message-templates.md", ["templates"]],
   ["migrate-from-kapacitor.md", ["migration", "upstream", "differences"]],
   ["migrate-from-prometheus.md", ["promql", "alerting rules", "rule files"]],
   [

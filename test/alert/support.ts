@@ -238,10 +238,6 @@ export class LocalOwnership implements Ownership {
     return true;
   }
 
-  peersKeepLog(): boolean {
-    return true;
-  }
-
   holds(): boolean {
     return false;
   }

@@ -3,7 +3,6 @@
 import { describe, expect, test } from "bun:test";
 import type { DesiredState } from "#api/definitions.ts";
 import { APPLY_RETRY_MS } from "#apply/limits.ts";
-import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import { KINDS } from "#definitions/kinds/registry.ts";
 import { parseTaskChange, templateChangeOf } from "#tasks/task-change.ts";
 import { promises } from "#test/cluster/rpc/fake-network.ts";
@@ -226,20 +225,6 @@ describe("three members", () => {
     await cluster.restart(3);
     await cluster.wait(1_000);
     expect(await versionOn(cluster, [1, 2, 3])).toBe("new");
-  });
-
-  test("a template that needs new vars is rejected while a member is of an older release", async () => {
-    const { cluster, site } = await withOld(3);
-    cluster.at(3).member.words = CAPABILITIES.indexOf(
-      "changing a template with the vars of its tasks",
-    );
-    cluster.detect();
-    expect(String(await cluster.run(site.apply(NEW)))).toMatch(
-      /template t: its task of-t: member .* upgrade all members first$/,
-    );
-    expect(await versionOn(cluster, [1, 2, 3])).toBe("old");
-    const fitting = stateOf(1, { "template t": { script: `var v1 int\n${script("other")}` } });
-    expect(await cluster.run(site.apply(fitting))).toMatchObject({ changes: [{ name: "t" }] });
   });
 
   test("a task moves between the cluster and one member", async () => {

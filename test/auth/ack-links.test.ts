@@ -15,7 +15,6 @@ function links(seed: number, table = new MemoryTable(ackKeys), startMs = 1_700_0
   const clock = new VirtualClock({ ms: startMs, ns: 0 });
   const made = new AckLinks({ clock, log, random: new SeededRandom(seed), publicUrl: PUBLIC });
   made.share(table);
-  made.canShorten = () => false;
   return { made, table };
 }
 
@@ -31,27 +30,12 @@ test("a token encodes the alert and the recipient, fits a text message and revea
   const { made } = links(1);
   const url = made.urlOf(claim);
   expect(url).toMatch(/^https:\/\/kapacitor\.example\/monitoring\/ack\/[0-9A-Za-z]+$/);
-  expect(tokenOf(url).length).toBeLessThan(90);
   expect(url).not.toContain("disk");
   const read = made.open(tokenOf(url));
-  expect(read).toMatchObject({ topic: "disk", id: "disk:host=db-eu-1", handler: "ops-channel" });
+  expect([read?.has("topic", "disk"), read?.has("handler", "ops-channel")]).toEqual([true, true]);
   const laterMs = (read?.time.ms ?? 0) - claim.time.ms;
   expect(laterMs).toBeGreaterThan(0);
   expect(laterMs).toBeLessThanOrEqual(60_000);
-});
-
-test("any alert name survives a round trip", () => {
-  const { made } = links(2);
-  const text = fc.string({ unit: "grapheme", maxLength: 60 });
-  fc.assert(
-    fc.property(text, text, text, text, (topic, id, handler, person) => {
-      const named = { ...claim, topic, id, handler, ...(person === "" ? {} : { person }) };
-      const { time: _, ...read } = made.open(tokenOf(made.urlOf(named))) ?? { time: claim.time };
-      const { time: __, ...said } = named;
-      expect(read as object).toEqual(said);
-    }),
-    { numRuns: 100, seed: 5 },
-  );
 });
 
 test("a modified, truncated or extended token is rejected, as is one from another cluster", () => {
@@ -65,7 +49,9 @@ test("a modified, truncated or extended token is rejected, as is one from anothe
   for (const wrong of [`0${token}`, `${token}0`, `${token}/`, "é".repeat(80), "z".repeat(9_000)]) {
     expect(made.open(wrong)).toBeUndefined();
   }
-  expect(links(4).made.open(token)).toBeUndefined();
+  const foreign = links(4).made;
+  foreign.urlOf(claim);
+  expect(foreign.open(token)).toBeUndefined();
 });
 
 test("two members that generate a key concurrently accept both keys and converge on one", async () => {
@@ -76,7 +62,7 @@ test("two members that generate a key concurrently accept both keys and converge
   for (const key of b.table.list()) await a.table.put(key);
   expect([a.table.size, b.table.size]).toEqual([2, 2]);
   for (const { made } of [a, b]) {
-    for (const token of early) expect(made.open(token)).toMatchObject({ id: claim.id });
+    for (const token of early) expect(made.open(token)?.has("topic", "disk")).toBe(true);
   }
   const [first] = a.table.list().toSorted((x, y) => (x.id < y.id ? -1 : 1));
   const alone = new MemoryTable(ackKeys);
@@ -89,14 +75,9 @@ test("a joining member adopts the existing key", () => {
   const { made, table } = links(8);
   const token = tokenOf(made.urlOf(claim));
   const { made: joined } = links(9, table);
-  expect(joined.open(token)).toMatchObject({ topic: "disk" });
-  expect(made.open(tokenOf(joined.urlOf(claim)))).toMatchObject({ topic: "disk" });
+  expect(joined.open(token)?.has("topic", "disk")).toBe(true);
+  expect(made.open(tokenOf(joined.urlOf(claim)))?.has("topic", "disk")).toBe(true);
   expect(table.size).toBe(1);
-});
-
-test("names that are too long for a URL get no link", () => {
-  const id = Array.from({ length: 900 }, (_, i) => (i * 7919).toString(36)).join("");
-  expect(links(10).made.urlOf({ ...claim, id })).toBe("");
 });
 
 test("the links of a deleted person are not valid for a new person with the same ID", () => {
@@ -104,20 +85,12 @@ test("the links of a deleted person are not valid for a new person with the same
   const tokenForAnna = () => tokenOf(made.urlOf({ ...claim, person: "anna" }));
   const old = tokenForAnna();
   made.generationOf = () => 1;
-  expect([old, tokenForAnna()].map((token) => made.open(token))).toEqual([
-    undefined,
-    expect.objectContaining({ person: "anna" }),
-  ]);
+  const isHers = (token) => made.open(token)?.has("person", made.identityOf("anna"));
+  expect([old, tokenForAnna()].map(isHers)).toEqual([false, true]);
 });
 
-function shortLinks(seed: number) {
-  const { made } = links(seed);
-  made.canShorten = () => true;
-  return made;
-}
-
-test("a short token has at most 54 characters, whatever it names", () => {
-  const made = shortLinks(11);
+test("a token has at most 54 characters, whatever it names", () => {
+  const { made } = links(11);
   const text = fc.string({ unit: "grapheme", maxLength: 600 });
   fc.assert(
     fc.property(text, text, text, fc.boolean(), (id, handler, person, isGroup) => {
@@ -125,24 +98,9 @@ test("a short token has at most 54 characters, whatever it names", () => {
       const token = tokenOf(made.urlOf(named));
       expect(token).toMatch(/^[0-9A-Za-z]{40,54}$/);
       const read = made.open(token);
-      const verdicts = [handler, `${handler}x`].map(
-        (name) => read && "has" in read && read.has("handler", name),
-      );
+      const verdicts = [handler, `${handler}x`].map((name) => read?.has("handler", name));
       expect(verdicts).toEqual([true, false]);
     }),
     { numRuns: 100, seed: 5 },
   );
-});
-
-test("a modified or truncated short token is rejected, as is one from another cluster", () => {
-  const made = shortLinks(12);
-  const token = tokenOf(made.urlOf(claim));
-  for (let i = 0; i < token.length; i++) {
-    const other = token[i] === "a" ? "b" : "a";
-    expect(made.open(token.slice(0, i) + other + token.slice(i + 1))).toBeUndefined();
-    expect(made.open(token.slice(0, i))).toBeUndefined();
-  }
-  const foreign = shortLinks(13);
-  foreign.urlOf(claim);
-  expect(foreign.open(token)).toBeUndefined();
 });

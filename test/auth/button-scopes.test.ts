@@ -36,9 +36,3 @@ test("new sets overwrite old ones, whose keys then cover nothing", async () => {
   expect(keys.slice(-500).filter((key) => !scopes.coverageOf(key))).toBeEmpty();
   expect(scopes.coverageOf(keys[0])).toBeUndefined();
 });
-
-test("a button has no key while a member cannot read one", () => {
-  const { scopes, table } = opened();
-  scopes.isSupported = () => false;
-  expect([scopes.store(alerts(2)), table.size]).toEqual([undefined, 0]);
-});

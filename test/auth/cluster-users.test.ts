@@ -3,7 +3,6 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { SESSION_IDLE_MS, SESSION_USE_STEP_MS, SIGN_INS_PER_HOUR_MAX } from "#auth/limits.ts";
 import { userKind } from "#auth/records.ts";
-import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import { userProblems } from "#health/doctor/user-findings.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { remove, StorageError } from "#storage/store.ts";
@@ -429,15 +428,11 @@ describe("after an upgrade", () => {
   });
 });
 
-describe.each([
-  ["without encryption", "not encrypted"],
-  ["with a member of an older release", "upgrade all members first"],
-])("a cluster %s", (situation, error) => {
+describe("a cluster without encryption", () => {
   test("shares nothing, and not later either until an administrator asks for it", async () => {
     const world = new Members();
-    const [a, b, c] = await world.start();
-    if (situation === "without encryption") world.isEncrypted = false;
-    else c.end.words = CAPABILITIES.indexOf("cluster users");
+    const [a, b] = await world.start();
+    world.isEncrypted = false;
     await world.form();
     await a.must(undefined, "POST /users", ADMIN);
     await b.must(undefined, "POST /users", { ...ADMIN, password: "pw2" });
@@ -446,10 +441,9 @@ describe.each([
     await b.must(browser, "POST /sessions", { name: "eva", password: "pw2" });
     expect(await world.statuses(browser)).toEqual([200, 200, 401]);
     expect((await a.call(EVA, "POST /users/share", { names: ["eva"] })).body.error).toContain(
-      error,
+      "not encrypted",
     );
     world.isEncrypted = true;
-    c.end.words = CAPABILITIES.length;
     await world.form();
     expect(await world.statuses(EVA)).toEqual([200, 401, 401]);
     await a.must(EVA, "POST /users/share", { names: ["eva"] });

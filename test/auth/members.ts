@@ -3,7 +3,6 @@
 import { authTables } from "#auth/auth-cluster.ts";
 import { userKind } from "#auth/records.ts";
 import { UserService } from "#auth/user-service.ts";
-import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import { userInventory, userProblems } from "#health/doctor/user-findings.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -74,7 +73,6 @@ export class Member {
       tables: authTables(shared),
       membership: end,
       isEncrypted,
-      outdatedMember: () => missingCapabilityError(end.view().members, () => ["cluster users"]),
       refresh: () => shared.refreshSecrets(),
     };
     shared.open();

@@ -471,10 +471,6 @@ describe("silence", () => {
 });
 
 test.each([
-  [
-    "silence add a=b -from 18:00 -until 2h -user eve",
-    "silence add a=b -starts 18:00 -ends 2h -author eve",
-  ],
   ["record batch -task a -since 3h -until 1h", "record batch -task a -past 2h -stop 1h"],
   ["replay-live batch -task a -since 3h", "replay-live batch -task a -start 3h"],
   ["record stream -task a -for 1h", "record stream -task a -duration 1h"],

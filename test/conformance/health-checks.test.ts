@@ -4,11 +4,6 @@ import { describe, expect, test } from "bun:test";
 import { HEALTH_KINDS } from "#alert/events/health-alerts.ts";
 import { isListedOnly } from "#alert/events/listed-only.ts";
 import { levelName, WARNING } from "#alert/level.ts";
-import { RELEASE_CAPABILITY_COUNTS } from "#cluster/capabilities/capabilities.ts";
-import {
-  firstMissingCapability,
-  isListedCapability,
-} from "#cluster/capabilities/peer-capabilities.ts";
 import { RECOMMENDED } from "#config/recommended.ts";
 import { alertTypeOf, HEALTH_CHECKS } from "#health/checks/registry.ts";
 import { healthFindings } from "#health/doctor/health-findings.ts";
@@ -17,10 +12,6 @@ import { issueId } from "#health/health-issue.ts";
 import { CHECK_INTERVAL_MS } from "#health/health-reporter.ts";
 import { MonitoredMember, REDETECT_MS, TROUBLE_AFTER_MS } from "#test/health/monitored-member.ts";
 import { PROBLEMS } from "./health-problems.ts";
-
-/** A release resolves only the kinds that it knows, so later kinds wait for a capability. */
-const KINDS_WITHOUT_CAPABILITY = HEALTH_KINDS.slice(0, HEALTH_KINDS.indexOf("overload"));
-const KINDS_OF_1_9 = [...KINDS_WITHOUT_CAPABILITY, "overload"];
 
 test("every check has a problem to test it with, and every kind has a check", () => {
   expect(Object.keys(PROBLEMS).sort()).toEqual(Object.keys(HEALTH_CHECKS).sort());
@@ -116,18 +107,5 @@ describe.each(Object.entries(HEALTH_CHECKS))("%s", (name, check) => {
       const isListed = keys.length > 0 && set.length === 0;
       expect(events.map(({ tags }) => isListedOnly(tags))).toEqual(issues.map(() => isListed));
     }
-  });
-
-  test("raises no alert that an older member could not resolve", async () => {
-    const { member, issues, firing } = await start();
-    const { capability } = check;
-    if (issues.some(({ kind }) => !KINDS_WITHOUT_CAPABILITY.includes(kind)))
-      expect(isListedCapability(capability ?? "")).toBe(true);
-    if (issues.some(({ kind }) => !KINDS_OF_1_9.includes(kind))) {
-      const released = { capabilityCount: RELEASE_CAPABILITY_COUNTS["1.9.0"] };
-      expect(firstMissingCapability(released, [capability])).toBe(capability);
-    }
-    member.missingCapabilities.add(capability);
-    expect(member.levelsIn(delayMs + CHECK_INTERVAL_MS)).toEqual(capability ? [] : firing);
   });
 });

@@ -3,11 +3,9 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { RotaDraft } from "#api/definition-shapes.ts";
-import { RELEASE_CAPABILITY_COUNTS } from "#cluster/capabilities/capabilities.ts";
-import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { oncallOf } from "#definitions/oncall.ts";
 import { rotaEdit, rotas } from "#oncall/records.ts";
-import { readRota, rotaCapabilities } from "#oncall/rota.ts";
+import { readRota } from "#oncall/rota.ts";
 import { definitionOf, draftOf } from "../../src/ui/rota/draft.ts";
 
 /** A value for each field, in the order of `RotaDraft`. */
@@ -24,11 +22,6 @@ const ROTA = {
   rest: "web",
   announce: { kind: "slack", options: { channel: "ops" } },
 };
-
-/** Do not extend this list: a field that comes later needs a capability that 1.9.0 lacks. */
-const FIELDS_OF_1_9 = "id zone people turn start from until hours holidays rest announce".split(
-  " ",
-);
 
 const FIELDS = Object.keys(RotaDraft.properties);
 
@@ -75,15 +68,6 @@ test("saving the form in ui/rota/draft.ts keeps each field", () => {
 });
 
 describe.each(FIELDS)("%s", (field) => {
-  test("needs a new capability in oncall/rota.ts, unless release 1.9.0 has the field", () => {
-    const { id, zone, people, turn } = ROTA;
-    const needed = rotaCapabilities({ id, zone, people, turn, [field]: ROTA[field] });
-    const member = { capabilityCount: RELEASE_CAPABILITY_COUNTS["1.9.0"] };
-    expect(firstMissingCapability(member, needed) === undefined).toBe(
-      FIELDS_OF_1_9.includes(field),
-    );
-  });
-
   test("`readRota` limits its size", () => {
     const [own, long] = [ROTA[field], "a".repeat(200_000)];
     expect(readRota({ ...ROTA, [field]: Array.isArray(own) ? [long] : long }).ok).toBe(false);

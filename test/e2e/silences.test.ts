@@ -25,7 +25,7 @@ const run = (place: number, ...words: readonly string[]): string =>
   mustRun("kapacitor", "-url", cluster.at(place).process.url, ...words);
 
 test("a silence holds on every member, ends on every member, and survives absence", async () => {
-  run(0, "silence", "add", "-for", "1h", "-author", "me", "-comment", "x", "tag:host=quiet");
+  run(0, "silence", "add", "-for", "1h", "-user", "me", "-comment", "x", "tag:host=quiet");
   const [id = ""] = await idsOn(0);
   expect(await idsOn(1)).toEqual([id]);
   expect(await idsOn(2)).toEqual([id]);
@@ -44,7 +44,7 @@ test("a silence holds on every member, ends on every member, and survives absenc
 });
 
 test("a plan makes one silence for all members, and takes it along when it goes", async () => {
-  const zone = ["-zone", "UTC", "-author", "me"];
+  const zone = ["-zone", "UTC", "-user", "me"];
   run(0, "silence", "plan", "days", "-hours", "00:00-24:00", ...zone, "tag:host=planned");
   const [id = "", ...more] = await idsOn(0);
   expect(more).toEqual([]);

@@ -11,15 +11,14 @@ import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
 
 const broken: HealthIssue = { kind: "handler", name: "t:h", level: CRITICAL, message: "refused" };
 
-/** `old`: the first one is of an earlier release until `upgrade` is called. */
-function members(old = false) {
+function members() {
   const network = new FakeNetwork();
   const clock = new VirtualClock();
   const raised = new Map<string, FiringIssue>();
   const said: string[] = [];
   const sites = [1, 2, 3].map((n) => {
     const member = network.add(n);
-    const site = { member, troubles: [] as readonly HealthIssue[], upgrade: () => {} };
+    const site = { member, troubles: [] as readonly HealthIssue[] };
     const all = new HealthReporter({
       clock,
       rpc: member,
@@ -36,12 +35,7 @@ function members(old = false) {
         else raised.set(id, { id, level });
       },
     };
-    if (old && n === 1) member.lacks.add("report-troubles");
-    else all.start(watch);
-    site.upgrade = () => {
-      member.lacks.clear();
-      all.start(watch);
-    };
+    all.start(watch);
     return site;
   });
   for (const { member } of sites) member.join("cluster", [1, 2, 3]);
@@ -62,17 +56,4 @@ test("the first owner raises and resolves each member's issues once", async () =
   for (const site of sites) site.troubles = [];
   await pass(6);
   expect(said).toEqual(["1: handler:t:h 3", "1: handler:t:h 0"]);
-});
-
-test("a first owner on an older release is skipped until it is upgraded", async () => {
-  const { sites, said, pass } = members(true);
-  sites[2].troubles = [broken];
-  await pass(4);
-  expect(said).toEqual(["2: handler:t:h 3"]);
-  sites[0].upgrade();
-  await pass(12);
-  expect(said).toEqual(["2: handler:t:h 3"]);
-  sites[2].troubles = [];
-  await pass(12);
-  expect(said).toEqual(["2: handler:t:h 3", "1: handler:t:h 0"]);
 });

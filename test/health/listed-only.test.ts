@@ -30,7 +30,7 @@ function start(members) {
     }),
   );
   const topic = () => serverOf(site.sim.members[0]).alerts.topics;
-  const monitoring = ({ alerts, clock }, notifiesAll, canListOnly = true) =>
+  const monitoring = ({ alerts, clock }, notifiesAll) =>
     new SelfMonitoring({
       clock,
       alerts: sourcePortOf(alerts),
@@ -38,7 +38,6 @@ function start(members) {
       checks: [{ sentWith: ["notify-all-health-alerts"], delay: "none", find: () => [ISSUE] }],
       isSet: () => notifiesAll,
       restarts: { store: { table: () => ({ entries: () => [] }), commit: async () => {} } },
-      isKnownToAll: () => canListOnly,
     });
   const step = (work) => {
     site.call(async (server) => work((...args) => monitoring(server, ...args)));
@@ -74,10 +73,4 @@ test("setting the key sends an alert that was only listed, and later its recover
   const findings = healthFindings(firing().map((state) => ({ topic: "kapacitor", state })));
   expect(findings).toMatchObject({ problems: [{ problem: "3 series fail" }], notes: [] });
   expect(resolve()).toEqual(["anna OK", "handler OK", "route OK"]);
-});
-
-test("the alert is not raised beside a member that would send it", () => {
-  const { raise, firing } = start(1);
-  expect(raise(false, false)).toEqual([]);
-  expect(firing()).toEqual([]);
 });

@@ -15,7 +15,6 @@ export class MonitoredMember {
   /** What the check finds. */
   issues = [];
   keys = new Set();
-  missingCapabilities = new Set();
   states = new Map();
   #events = [];
   #rows = new Map();
@@ -58,7 +57,6 @@ export class MonitoredMember {
       restarts: { store, redetectMs: REDETECT_MS, awaitMs: 0, recoveredSubjects: never },
       isRoutable: () => true,
       isSet: (key) => this.keys.has(key),
-      isKnownToAll: (capability) => !this.missingCapabilities.has(capability),
     });
     const view = () => ({ localId: "a", members: [{ id: "a", status: "alive" }] });
     const table = {

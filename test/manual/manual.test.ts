@@ -4,7 +4,6 @@ import { describe, expect, test } from "bun:test";
 import { manualResponse } from "#http/static/manual.ts";
 import { SECURITY_HEADERS } from "#http/static/policy.ts";
 import { topicsAt } from "#manual/find-topic.ts";
-import { MOVED_ANCHORS, MOVED_PAGES, MOVED_SECTIONS } from "#manual/moved.ts";
 import { PAGES } from "#manual/pages.ts";
 import { SYNONYMS } from "#manual/synonyms.ts";
 import { runCli } from "#test/cli/support.ts";
@@ -30,10 +29,7 @@ describe("kapacitor help", () => {
     ["GET /tasks", "## Tasks and templates API\n"],
     ["storage.md", "# Storage\n"],
     // Names from earlier releases.
-    ["coming-from-prometheus", "# Migrate from Prometheus\n"],
-    ["alertmanager-receivers", "## Receivers\n"],
     ["templates", "# Message templates\n"],
-    ["a host that has fallen silent", "## Host stops reporting\n"],
   ])("%s shows its part of the manual", async (topic, start) => {
     const { out, err, code } = await runCli(["kapacitor", "help", ...topic.split(" ")]);
     expect([out.slice(0, start.length), err, code]).toEqual([start, "", 0]);
@@ -125,19 +121,9 @@ describe("/docs", () => {
     },
   );
 
-  test("synonyms and former names lead to sections that exist", () => {
-    const places = [
-      ...SYNONYMS.keys(),
-      ...MOVED_PAGES.values(),
-      ...MOVED_SECTIONS.values(),
-      ...MOVED_ANCHORS.values(),
-    ];
+  test("synonyms lead to sections that exist", () => {
+    const places = [...SYNONYMS.keys()];
     expect(places.filter((place) => topicsAt(place).length === 0)).toEqual([]);
-  });
-
-  test.each([...MOVED_PAGES])("%s redirects to %s", async (former, current) => {
-    const answer = await get(`/docs/${former}`);
-    expect([answer?.status, answer?.headers.get("location")]).toEqual([301, current]);
   });
 
   test("pictures of the web pages are served beside the pages", async () => {

@@ -71,16 +71,6 @@ test("a swap to nobody applies at once, because nobody could accept it", async (
   expect(line("a", MONDAY)).toBe("");
 });
 
-test.each([
-  [{ until: "2027-04-01" }, "dates of rotas"],
-  [{ swaps: [HOLIDAY] }, "swaps to nobody"],
-])("%j needs the capability %p on all members", async (rota, capability) => {
-  const { saved } = await siteOf(rota, {
-    unsupported: (all) => all.find((one) => one === capability),
-  });
-  expect(JSON.stringify(saved)).toContain(capability);
-});
-
 test("test notifications also go to the people of the off-hours rota", async () => {
   const { service } = await siteOf({ hours: "mon 09:00-fri 17:00", rest: "base" });
   const { sent: results } = await service.sendTestNotifications("a");

@@ -44,7 +44,6 @@ export const WELL = {
   check: () => undefined,
   send: async () => "",
   uses: () => [],
-  unsupported: () => undefined,
   whyMute: ({ kind }: HandlerSpec) => (kind === "smtp" ? "[smtp] is not enabled" : undefined),
 };
 

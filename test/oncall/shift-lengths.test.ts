@@ -163,29 +163,3 @@ test("levels are stored apart from their contact method, and do not move to anot
     push,
   ]);
 });
-
-test("a feature that some member lacks is refused", async () => {
-  const { service } = oncallSite("2027-03-16T12:00", undefined, {
-    unsupported: (used) => used.find((one) => !one.startsWith("handler ") || one.endsWith(" link")),
-  });
-  await service.savePerson({ id: "anna", zone });
-  const rota = { id: "web", zone, people: ["anna"], turn: "weekly" };
-  const edits = [
-    await service.savePerson({ id: "ben", zone, ways: [{ kind: "ntfy", levels: ["INFO"] }] }),
-    await service.savePerson({
-      id: "ben",
-      zone,
-      ways: [{ kind: "twilio", options: { link: false } }],
-    }),
-    await service.saveRota({ ...rota, turn: "monthly" }),
-    await service.saveRota({ ...rota, announce: { kind: "slack" } }),
-    await service.saveRota({ ...rota, start: "2027-03-01" }),
-  ];
-  expect(edits.map((edit) => (edit.kind === "done" ? "saved" : edit.error))).toEqual([
-    "ways[0]: levels of contact methods",
-    "ways[0]: handler twilio link",
-    "shifts in hours, days or months",
-    "handoff announcements",
-    "saved",
-  ]);
-});

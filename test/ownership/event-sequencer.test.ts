@@ -12,7 +12,6 @@ function raised(second: number, level: Level, more: Partial<AlertEvent> = {}): A
 }
 
 const ALL_NEW = {
-  leavesGap: () => true,
   stateOf: () => undefined,
   now: () => ({ ms: 100_000, ns: 0 }),
 };
@@ -73,12 +72,6 @@ describe("event order", () => {
     let told = alert;
     for (let i = 0; i < 500; i++) told = repeatedEvent(told, "rep4");
     expect(compareStamps(stampOf(told), stampOf(over))).toBeLessThan(0);
-  });
-
-  test("while older releases are in the cluster, an out-of-order event is stamped one nanosecond after the previous one", () => {
-    const order = new EventSequencer({ ...ALL_NEW, leavesGap: () => false });
-    order.placed(raised(20, 3));
-    expect(order.placed(raised(15, 0)).time).toEqual({ ms: 20_000, ns: 1 });
   });
 
   test("a recovery with the same timestamp as its firing event is ordered after it", () => {

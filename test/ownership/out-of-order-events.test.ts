@@ -29,7 +29,6 @@ function started(second: number, level: Level, raisedBy = "self", isPending = ()
   const news: AlertEvent[] = [];
   const published: AlertEvent[] = [];
   const order = new EventSequencer({
-    leavesGap: () => true,
     stateOf: () => state,
     now: () => ({ ms: NOW_MS, ns: 0 }),
   });

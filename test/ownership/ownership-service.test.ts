@@ -72,14 +72,11 @@ class Site implements EventSink {
         sink: this,
         stamps: new EventStamps({ clock, log: silentLog, store: readonlyStore, membership }),
         order: new EventSequencer({
-          leavesGap: () => true,
           stateOf: () => undefined,
           now: () => clock.now(),
         }),
         isClosed: () => false,
         settledByOwners() {},
-        peersKeepLog: () => true,
-        peersKnowKeys: () => true,
       },
       {
         boot,

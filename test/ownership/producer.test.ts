@@ -28,7 +28,6 @@ function connectedCore(localId, accept) {
         waitOf: () => undefined,
       },
       settledByOwners() {},
-      peersKnowKeys: () => true,
       stateOf: () => undefined,
     },
     new SeededRandom(1),

@@ -55,22 +55,6 @@ describe("a cluster task", () => {
     expect(member.calls - before).toBe(4);
   });
 
-  test("is rejected while a member does not know what its script names, and can still be disabled", async () => {
-    const cluster = await TaskCluster.open(2);
-    const script = `${good}|swarmAutoscale().serviceName('s').replicas(lambda: 1)`;
-    await define(cluster.at(1), { script });
-    cluster.at(2).member.words = 0;
-    cluster.see();
-    const message = `member ${memberId(2)} (host2:9092) does not know node swarmAutoscale; upgrade all members first`;
-    await expect(define(cluster.at(1), { id: "b", script })).rejects.toThrow(message);
-    expect(rows(cluster, "b")).toEqual([undefined, undefined]);
-    await define(cluster.at(1), { id: "b" });
-    await expect(edit(cluster.at(1), { script }, "b")).rejects.toThrow(message);
-    expect(await edit(cluster.at(1), { status: "disabled" })).toMatchObject({ status: "disabled" });
-    // A local task is not checked against other members.
-    await define(cluster.at(1), { id: "c", script, cluster: false });
-  });
-
   test("is changed, disabled, enabled and deleted on any member", async () => {
     const cluster = await TaskCluster.open(3);
     await define(cluster.at(1));

@@ -223,41 +223,6 @@ describe("edits", () => {
     expect(digests(sites)).toEqual(before);
   });
 
-  test("a handler that uses a feature that a member lacks is rejected, and the error names that member", async () => {
-    const sites = new Sites(3);
-    sites.site(3).member.words = 0;
-    sites.join([1, 2, 3]);
-    const { replication } = sites.site(1);
-    const made = await replication.create(spec("h", { kind: "mattermost" }), false);
-    const error = `member ${memberId(3)} (host3:9092) does not know handler mattermost; upgrade all members first`;
-    expect(made).toEqual({ kind: "refused", error });
-    expect(replication.check(spec("h", { group: {} }), true)).toContain("handler-key group");
-    await replication.create(spec("h"), false);
-    const changed = await replication.replace("t", "h", spec("h", { keep: "all" }), false);
-    expect(changed).toMatchObject({ kind: "refused" });
-    expect(sites.site(2).attached.get("t/h")).toEqual(spec("h"));
-  });
-
-  test("an existing handler can be edited after a member is downgraded to a release that lacks its kind", async () => {
-    const sites = new Sites(2);
-    const { replication } = sites.site(1);
-    await replication.create(spec("h", { kind: "ntfy" }), false);
-    sites.site(2).member.words = 0;
-    sites.join([1, 2]);
-    const now = spec("h", { kind: "ntfy", match: "changed()" });
-    expect(await replication.replace("t", "h", now, false)).toEqual({ kind: "done" });
-  });
-
-  test("a forced edit skips the capability check for a member that is down", async () => {
-    const sites = new Sites(2);
-    sites.site(2).member.words = 0;
-    sites.site(1).member.join("cluster", [1, 2], { 2: "dead" });
-    const { replication } = sites.site(1);
-    const ntfy = spec("h", { kind: "ntfy" });
-    expect(await replication.create(ntfy, false)).toMatchObject({ kind: "refused" });
-    expect(await replication.create(ntfy, true)).toEqual({ kind: "done" });
-  });
-
   test("an identical definition creates no new version, and is not attached again", async () => {
     const sites = new Sites(2);
     await sites.site(1).replication.create(spec("h"), false);

@@ -39,7 +39,7 @@ export function configProblem(read: () => unknown): string | undefined {
   }
 }
 
-/** Saving a file reads it several times: to check it, to load it and for its capabilities. */
+/** Saving a file reads it twice: to check it and to load it. */
 const parseCached = recentResults(1, (text: string) => parseYamlTree(text));
 
 /** Parses a file. An empty file reads as an empty map. Throws `ConfigError`. */

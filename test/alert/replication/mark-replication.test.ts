@@ -68,17 +68,6 @@ test("a member that was away learns of what was removed, and does not bring it b
   for (const site of [a, b]) expect(texts(site)).toEqual(["right"]);
 });
 
-test("a member of an earlier release is no error, and has all after its upgrade", async () => {
-  const { a, b } = twoMembers();
-  for (const call of ["push-marks", "sync-marks"]) b.member.lacks.add(call);
-  await mark(a, "outage");
-  await a.replication.sync(b.member.id);
-  expect(a.replication.counters()).toMatchObject({ mark_pushes_failed: 0, mark_syncs_failed: 0 });
-  b.member.lacks.clear();
-  await b.replication.sync(a.member.id);
-  expect(texts(b)).toEqual(["outage"]);
-});
-
 test("what is too large or no mark is refused whole", () => {
   const row = (text: string): string => {
     const mark = { id: "m", text, user: "", time: { ms: 0, ns: 0 } };

@@ -12,11 +12,6 @@ const TEMPLATE = 'var limit int\n\nstream\n    |from()\n    |where(lambda: "v" >
 const OF_TEMPLATE =
   "template-id: t\ndbrps: [{db: d, rp: r}]\nvars: {limit: {type: int, value: 3}}\n";
 
-const SERVERS = [
-  ["a current", undefined],
-  ["an older", 404],
-] as const;
-
 const said = async (ran: ReturnType<DefinitionWorld["run"]>): Promise<string> => {
   const { out, err, code } = await ran;
   return `${out}${err}${code}`;
@@ -44,44 +39,36 @@ test("a second run changes nothing, and unchanged tasks keep running", async () 
   expect(calls).toEqual(["start cpu", "start of-t", "stop cpu", "start cpu"]);
 });
 
-test.each(SERVERS)(
-  "on %s server, fields that PATCH cannot clear are removed from a task",
-  async (_, refusal) => {
-    await using world = DefinitionWorld.lone();
-    world.refusal = refusal;
-    const open = `${SCRIPT}// x\nvar x = 1\n`;
-    world.write({
-      "tasks/a.tick": open,
-      "tasks/a.yaml": "vars: {x: {type: int, value: 2}}\n",
-      "templates/t.tick": TEMPLATE,
-      "tasks/b.yaml": OF_TEMPLATE,
-    });
-    await world.run("apply DIR");
-    world.remove("tasks/a.yaml");
-    world.remove("tasks/b.yaml");
-    world.write({ "tasks/b.tick": SCRIPT });
-    expect(await said(world.run("apply DIR"))).toBe("changed task a\nchanged task b\n0");
-    expect(await said(world.run("diff DIR"))).toBe("no differences\n0");
-    expect(world.services.tasks.get("a")?.vars).toEqual({});
-    expect(world.services.tasks.get("b")?.templateId).toBe("");
-  },
-);
+test("fields that PATCH cannot clear are removed from a task", async () => {
+  await using world = DefinitionWorld.lone();
+  const open = `${SCRIPT}// x\nvar x = 1\n`;
+  world.write({
+    "tasks/a.tick": open,
+    "tasks/a.yaml": "vars: {x: {type: int, value: 2}}\n",
+    "templates/t.tick": TEMPLATE,
+    "tasks/b.yaml": OF_TEMPLATE,
+  });
+  await world.run("apply DIR");
+  world.remove("tasks/a.yaml");
+  world.remove("tasks/b.yaml");
+  world.write({ "tasks/b.tick": SCRIPT });
+  expect(await said(world.run("apply DIR"))).toBe("changed task a\nchanged task b\n0");
+  expect(await said(world.run("diff DIR"))).toBe("no differences\n0");
+  expect(world.services.tasks.get("a")?.vars).toEqual({});
+  expect(world.services.tasks.get("b")?.templateId).toBe("");
+});
 
-test.each(SERVERS)(
-  "on %s server, a template and its task change together when neither fits the other's old version",
-  async (_, refusal) => {
-    await using world = DefinitionWorld.lone();
-    world.refusal = refusal;
-    world.write({ "templates/t.tick": TEMPLATE, "tasks/of-t.yaml": OF_TEMPLATE });
-    await world.run("apply DIR");
-    world.write({
-      "templates/t.tick": TEMPLATE.replace("int", "float").replaceAll("limit", "most"),
-      "tasks/of-t.yaml": OF_TEMPLATE.replace("int", "float").replace("limit", "most"),
-    });
-    expect(await said(world.run("apply DIR"))).toBe("changed template t\nchanged task of-t\n0");
-    expect(await said(world.run("diff DIR"))).toBe("no differences\n0");
-  },
-);
+test("a template and its task change together when neither fits the other's old version", async () => {
+  await using world = DefinitionWorld.lone();
+  world.write({ "templates/t.tick": TEMPLATE, "tasks/of-t.yaml": OF_TEMPLATE });
+  await world.run("apply DIR");
+  world.write({
+    "templates/t.tick": TEMPLATE.replace("int", "float").replaceAll("limit", "most"),
+    "tasks/of-t.yaml": OF_TEMPLATE.replace("int", "float").replace("limit", "most"),
+  });
+  expect(await said(world.run("apply DIR"))).toBe("changed template t\nchanged task of-t\n0");
+  expect(await said(world.run("diff DIR"))).toBe("no differences\n0");
+});
 
 test("everything is validated first, and every error is reported", async () => {
   await using world = DefinitionWorld.lone();
@@ -163,37 +150,33 @@ test("a definition that appears while the user is asked is not deleted", async (
   expect([...world.services.engine.running.keys()]).toEqual(["a", "b"]);
 });
 
-test.each(SERVERS)(
-  "on %s server, a failed step rolls back the earlier steps",
-  async (_, refusal) => {
-    await using world = DefinitionWorld.lone();
-    world.refusal = refusal;
-    const handler = "topic: cpu\nid: h\nkind: log\n";
-    world.write({ "templates/t.tick": TEMPLATE, "tasks/a.tick": SCRIPT, "tasks/z.tick": SCRIPT });
-    world.write({ "handlers/h.yaml": handler, "tasks/of-t.yaml": OF_TEMPLATE });
-    await world.run("apply DIR");
-    const before = await world.run("export DIR");
-    world.write({
-      "templates/t.tick": TEMPLATE.replace(">", ">="),
-      "handlers/h.yaml": `${handler}match: changed() == TRUE\n`,
-      "handlers/new.yaml": handler.replace("h\n", "new\n"),
-      "tasks/a.tick": SCRIPT.replace("cpu", "mem"),
-      "tasks/b.tick": SCRIPT,
-      // The engine rejects it on startup.
-      "tasks/z.tick": SCRIPT.replace("cpu", "REFUSE"),
-    });
-    expect(before.out).toEndWith("5 definitions, 0 files written\n");
-    const { err, code } = await world.run("apply DIR");
-    expect(code).toBe(3);
-    expect(err).toMatch(/^Error: task z: .*\nall changes were rolled back\n$/);
-    const { engine, tasks, handlers, templates } = world.services;
-    expect([...engine.running.keys()].toSorted()).toEqual(["a", "of-t", "z"]);
-    expect(tasks.get("z")).toMatchObject({ script: SCRIPT, status: "enabled", error: "" });
-    expect(tasks.get("a")?.script).toBe(SCRIPT);
-    expect(templates.get("t")?.script).toBe(TEMPLATE);
-    expect(handlers.list("cpu")).toMatchObject([{ id: "h", match: "" }]);
-  },
-);
+test("a failed step rolls back the earlier steps", async () => {
+  await using world = DefinitionWorld.lone();
+  const handler = "topic: cpu\nid: h\nkind: log\n";
+  world.write({ "templates/t.tick": TEMPLATE, "tasks/a.tick": SCRIPT, "tasks/z.tick": SCRIPT });
+  world.write({ "handlers/h.yaml": handler, "tasks/of-t.yaml": OF_TEMPLATE });
+  await world.run("apply DIR");
+  const before = await world.run("export DIR");
+  world.write({
+    "templates/t.tick": TEMPLATE.replace(">", ">="),
+    "handlers/h.yaml": `${handler}match: changed() == TRUE\n`,
+    "handlers/new.yaml": handler.replace("h\n", "new\n"),
+    "tasks/a.tick": SCRIPT.replace("cpu", "mem"),
+    "tasks/b.tick": SCRIPT,
+    // The engine rejects it on startup.
+    "tasks/z.tick": SCRIPT.replace("cpu", "REFUSE"),
+  });
+  expect(before.out).toEndWith("5 definitions, 0 files written\n");
+  const { err, code } = await world.run("apply DIR");
+  expect(code).toBe(3);
+  expect(err).toMatch(/^Error: task z: .*\nall changes were rolled back\n$/);
+  const { engine, tasks, handlers, templates } = world.services;
+  expect([...engine.running.keys()].toSorted()).toEqual(["a", "of-t", "z"]);
+  expect(tasks.get("z")).toMatchObject({ script: SCRIPT, status: "enabled", error: "" });
+  expect(tasks.get("a")?.script).toBe(SCRIPT);
+  expect(templates.get("t")?.script).toBe(TEMPLATE);
+  expect(handlers.list("cpu")).toMatchObject([{ id: "h", match: "" }]);
+});
 
 test("prune deletes only kinds that have a directory, and asks for confirmation", async () => {
   await using world = DefinitionWorld.lone();
@@ -296,17 +279,12 @@ test("hours with a list of days show no differences once they are applied", asyn
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
 });
 
-test.each(SERVERS)(
-  "%s server gets a recurring silence with the matchers that it accepts",
-  async (_, refusal) => {
-    await using world = DefinitionWorld.lone();
-    world.refusal = refusal;
-    const plan = "matchers: [severity=info]\nzone: UTC\nhours: sun 02:00-03:00";
-    world.write({ "silence-plans/a.yaml": plan });
-    await world.run("apply DIR");
-    await world.run("silence plan b severity=info -hours 02:00-03:00");
-    const name = refusal ? "tag:severity=info" : "severity=info";
-    const { out } = await world.run("silence plans");
-    expect(out.match(/\S*severity=info/g)).toEqual([name, name]);
-  },
-);
+test("a recurring silence keeps its label matchers, from a file and from the command line", async () => {
+  await using world = DefinitionWorld.lone();
+  const plan = "matchers: [severity=info]\nzone: UTC\nhours: sun 02:00-03:00";
+  world.write({ "silence-plans/a.yaml": plan });
+  await world.run("apply DIR");
+  await world.run("silence plan b severity=info -hours 02:00-03:00");
+  const { out } = await world.run("silence plans");
+  expect(out.match(/\S*severity=info/g)).toEqual(["severity=info", "severity=info"]);
+});

@@ -172,24 +172,6 @@ test("a swap that a responder has undone is not restored by its file", async () 
   expect(oncall.directory.swaps("web")).toEqual([]);
 });
 
-test("hours that release 1.0.0 read differently cause warnings until they are spelled out", async () => {
-  await using world = DefinitionWorld.lone();
-  const write = (hours: string) =>
-    world.write({ ...FILES, "rotas/web.yaml": `${FILES["rotas/web.yaml"]}hours: ${hours}\n` });
-  const current = "sat-sun 00:00-24:00, sat-sun 18:00-08:00";
-  const warning = `means "${current}", but meant "sat-sun 00:00-24:00, mon-sun 18:00-08:00"`;
-  write("sat-sun 00:00-24:00, 18:00-08:00");
-  for (const command of ["vet", "apply", "diff"])
-    expect(await world.run(`${command} DIR`)).toMatchObject({
-      code: 0,
-      err: expect.stringContaining(warning),
-    });
-  expect(world.services.oncall.warnings()).toEqual([expect.stringContaining(warning)]);
-  write(current);
-  expect((await world.run("apply DIR")).err).toBe(NO_SMTP);
-  expect(world.services.oncall.warnings()).toEqual([]);
-});
-
 test.each([
   [
     "a terminal that declines",

@@ -41,9 +41,6 @@ async function agreed(among: readonly LiveMember[]): Promise<string | null> {
   return stateOf(among[0]).key;
 }
 
-const asOlderRelease = (member: LiveMember) =>
-  member.rpc.forget("join-key", "join-encrypted", "sync-key");
-
 describe("member add", () => {
   test("adding the first peer creates an encryption key without sending it in plain text", async () => {
     const [a, b] = await start(2);
@@ -74,26 +71,6 @@ describe("member add", () => {
     const [a, ...others] = await start(4);
     await Promise.all(others.map((other) => a.cluster.add(other.rpcAddress)));
     expect(await agreed(members)).not.toBeNull();
-  });
-
-  test("a member of an older release can be added only after encryption is turned off", async () => {
-    const [a, b, old] = await start(3);
-    asOlderRelease(old);
-    await a.cluster.add(b.rpcAddress);
-    await expect(a.cluster.add(old.rpcAddress)).rejects.toThrow("kapacitorctl member decrypt");
-    expect(await agreed([a, b])).not.toBeNull();
-    await b.cluster.setEncryption(false);
-    await a.cluster.add(old.rpcAddress);
-    expect(await agreed(members)).toBeNull();
-  });
-
-  test("a cluster whose first peer runs an older release stays unencrypted", async () => {
-    const [a, b, old] = await start(3);
-    asOlderRelease(old);
-    await a.cluster.add(old.rpcAddress);
-    await a.cluster.add(b.rpcAddress);
-    await a.cluster.remove(old.id);
-    expect(await agreed([a, b])).toBeNull();
   });
 });
 

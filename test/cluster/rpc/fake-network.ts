@@ -2,8 +2,8 @@
  * Members connected without sockets: an `Rpc` per member whose calls are encoded, checked and decoded as on the wire.
  */
 
-import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
+import { PROTOCOL } from "#cluster/protocol.ts";
 import { decodePayload, encodeFor } from "#cluster/rpc/codec.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
@@ -45,8 +45,7 @@ export class FakeMember implements Rpc {
   reachable = true;
   /** Calls that its release does not know. */
   readonly lacks = new Set<string>();
-  /** The number of words in `NEW_WORDS` that its release knows. */
-  words = CAPABILITIES.length;
+  protocol = PROTOCOL;
   calls = 0;
 
   constructor(network: FakeNetwork, n: number) {
@@ -82,7 +81,7 @@ export class FakeMember implements Rpc {
         rpcAddress: "",
         apiAddress: `host${n}:9092`,
         roles: [],
-        capabilityCount: this.#network.get(memberId(n))?.words ?? CAPABILITIES.length,
+        protocol: this.#network.get(memberId(n))?.protocol ?? PROTOCOL,
         status: statuses[n] ?? "alive",
         joined: n,
         redundancy,

@@ -145,8 +145,6 @@ function lie(random: SeededRandom, ids: readonly MemberId[]): GossipRecord {
     case 3:
       // Being removed is what the operator may do to us; about others it is just a fact.
       return { kind: "removed", epoch: number(), id: randomUuid(random.bytes(16)), remover: known };
-    case 4:
-      return { kind: "note", noteKind: 1, origin: id, counter: number(), bytes: random.bytes(9) };
     default:
       return { kind: "alive", version, profile: { ...profileA, id, boot: BigInt(random.u32()) } };
   }

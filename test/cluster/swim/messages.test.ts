@@ -21,8 +21,9 @@ function encode(record: (typeof samples)[number][1]): Uint8Array {
   return writer.copy();
 }
 
-test("gossip message types are numbered consecutively from 1", () => {
-  expect(messages.map(({ number }) => number)).toEqual(messages.map((_, i) => i + 1));
+test("gossip message types have unique numbers, and the retired number 10 is not reused", () => {
+  const numbers = [10, ...messages.map(({ number }) => number)].sort((a, b) => a - b);
+  expect(numbers).toEqual(numbers.map((_, i) => i + 1));
 });
 
 test("every type of gossip message has a golden sample", () => {

@@ -54,10 +54,6 @@ export const samples: readonly (readonly [name: string, record: GossipRecord])[]
   ["dead", { kind: "dead", version, id: memberB, accuser: memberC, reason: "refused" }],
   ["left", { kind: "left", version, id: memberC }],
   ["removed", { kind: "removed", epoch: 3, id: memberC, remover: memberA }],
-  [
-    "note",
-    { kind: "note", noteKind: 1, origin: memberA, counter: 9, bytes: new Uint8Array([1, 2, 3]) },
-  ],
   ["big", { kind: "big", records: 2 }],
   [
     "sync",

@@ -45,7 +45,7 @@ export class PagedAlert {
     silences: { lastEndMs: () => 0, covering: () => (this.isSilenced ? {} : undefined) },
     inhibition: { inhibits: () => this.isInhibited },
     routing: { inhibitorOf() {} },
-    ownership: { lastSent() {}, isOwner: () => true, peersKeepLog: () => true },
+    ownership: { lastSent() {}, isOwner: () => true },
     records: {
       of: () => this.logs,
       all: () => this.logs,

@@ -17,11 +17,10 @@ const sent = (ms, level, more = {}) => {
 };
 
 /** A record for which this member has sent WARNING. Its request ended at 10,000 ms. */
-function afterOwnRequest({ nowMs = 10_100, peersKeepLog = true, inNewTopic = undefined } = {}) {
+function afterOwnRequest({ nowMs = 10_100, inNewTopic = undefined } = {}) {
   const log = new NotificationLog({
     clock: { now: () => at(nowMs) },
     isShared: () => true,
-    peersKeepLog: () => peersKeepLog,
     stateOf: () => undefined,
     completionOf: (topic) => (topic === "new" ? inNewTopic : undefined),
     buffer: new WriteBuffer({ clock: new VirtualClock(), log: logTo(() => {}) }),
@@ -61,12 +60,6 @@ describe("an alert's state at the receiver", () => {
     const { record, learn } = afterOwnRequest({ nowMs: 60_000 });
     learn(ms, CRITICAL);
     expect(record.isUnsure).toBe(isUnsure);
-  });
-
-  test("is assumed to be certain if the peers run an older release", () => {
-    const { record, learn } = afterOwnRequest({ peersKeepLog: false });
-    learn(2_000, CRITICAL);
-    expect(record.isUnsure).toBe(false);
   });
 });
 

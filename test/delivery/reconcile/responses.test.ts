@@ -38,12 +38,6 @@ test.each([
   ["nothing is special", {}, () => {}, ["ben", "plain"]],
   ["it is a reassignment", { asked: {} }, () => {}, ["plain"]],
   [
-    "a member is older",
-    {},
-    (a) => Object.assign(a.context.ownership, { peersKeepLog: () => false }),
-    ["plain"],
-  ],
-  [
     "the member is no owner",
     {},
     (a) => Object.assign(a.context.ownership, { isOwner: () => false }),

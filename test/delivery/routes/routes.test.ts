@@ -347,13 +347,3 @@ test("a recovery waits for a receiver that is down, even while thousands of othe
   site.down.clear();
   expect(site.at(300).lines()).toEqual(["10 team +a", expect.stringMatching(/^20\d team -a$/)]);
 });
-
-test("a group's recovery is held back while one of its owners still runs release 1.1.0", () => {
-  const site = new RoutedCluster(1, file());
-  site.call(async ({ cluster }) => {
-    cluster.links.others.hasLegacyOwner = () => site.nowMs < 30_000;
-  });
-  site.fire(a);
-  site.at(20).resolve(a);
-  expect(site.at(100).lines()).toEqual(["40 team -a"]);
-});

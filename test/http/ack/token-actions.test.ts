@@ -8,10 +8,9 @@ import { alertWorld } from "../support/alert-world.ts";
 const HOUR_MS = 3_600_000;
 
 /** `pager` has sent db1 and db2 in one message, and web1 in another. */
-async function opened(isShort = true) {
+async function opened() {
   const world = alertWorld("https://kapacitor.example");
   const { alerts, fake, services } = world;
-  world.ackLinks.canShorten = () => isShort;
   const pager = spec({ id: "pager", group: { by: ["rack"], wait: "5s", interval: "1m" } });
   alerts.service.handlers.set(pager);
   world.handlers.specs.set("t/pager", pager);
@@ -31,10 +30,8 @@ async function opened(isShort = true) {
   return { ...world, raise, group, single, act, assignees };
 }
 
-test.each([true, false])("the actor acknowledges the token's group (short: %p)", async (short) => {
-  const { act, assignees, group, logged, ackLinks } = await opened(short);
-  expect(group.length <= 54).toBe(short);
-  ackLinks.canShorten = () => true;
+test("the actor acknowledges the token's group", async () => {
+  const { act, assignees, group, logged } = await opened();
   expect(await act(group, "acknowledge")).toEqual({ kind: "acknowledged", count: 2, by: ["anna"] });
   expect(await act(group, "acknowledge", "ben")).toMatchObject({ count: 0, by: ["anna"] });
   expect(assignees()).toEqual(["anna", "anna", undefined]);

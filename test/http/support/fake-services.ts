@@ -12,8 +12,8 @@ import type { TopicInfo, Topics } from "#alert/ports.ts";
 import { Owners } from "#apply/owners.ts";
 import { Transactions } from "#apply/transactions.ts";
 import { AckLinks } from "#auth/ack-links.ts";
-import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, Membership, MemberView } from "#cluster/ports.ts";
+import { PROTOCOL } from "#cluster/protocol.ts";
 import { formatJsonLine, formatLogfmt } from "#daemon/log/log-format.ts";
 import { Admission } from "#engine/overload/admission.ts";
 import { OverloadRecord } from "#engine/overload/overload-record.ts";
@@ -338,7 +338,7 @@ export function member(id: string, host: string, joined: number): MemberView {
     joined,
     redundancy: 0,
     crashEvidence: false,
-    capabilityCount: CAPABILITIES.length,
+    protocol: PROTOCOL,
   };
 }
 

@@ -22,6 +22,5 @@ export function loneRoutes(
     log,
     topicPatterns,
     openHandlers: (topics) => new AlertService(options).openRoutedHandlers(topics),
-    unsupported: () => undefined,
   });
 }

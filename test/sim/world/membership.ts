@@ -70,6 +70,7 @@ export class SimMembership {
         }),
       until: (holds, waitMs) => this.#until(holds, waitMs),
       clusterIdChanged: () => Promise.resolve(),
+      rejectMember: () => Promise.resolve(undefined),
       caughtUp: async (other) => {
         if (!(await registry.syncWith(other, 30_000))) throw new Error("the tables still differ");
       },

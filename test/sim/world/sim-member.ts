@@ -6,12 +6,12 @@
  */
 
 import { drainMicrotasks } from "bun:jsc";
-import { withCapabilityRole } from "#cluster/capabilities/peer-capabilities.ts";
 import { formatHostPort, splitHostPort } from "#cluster/messages/ip.ts";
 import type { IdTable } from "#cluster/messages/member-id.ts";
 import type { Profile } from "#cluster/messages/message.ts";
 import { withPartitionRole } from "#cluster/partition-role.ts";
 import type { Address, MemberId } from "#cluster/ports.ts";
+import { withProtocolRole } from "#cluster/protocol.ts";
 import { withRunsRole } from "#cluster/runs-role.ts";
 import { Core } from "#cluster/swim/core.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
@@ -508,7 +508,7 @@ export class SimMember implements Host {
   #profile(boot: bigint, joined: number): Profile {
     const { host, port } = this.address;
     const roles = withPartitionRole(
-      withRunsRole(withCapabilityRole(["worker"]), this.taskRedundancy),
+      withRunsRole(withProtocolRole(["worker"]), this.taskRedundancy),
       this.partition === undefined ? undefined : { name: this.partition, tags: ["host"] },
     );
     return {

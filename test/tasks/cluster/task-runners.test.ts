@@ -15,6 +15,17 @@ import { taskFor } from "../../cluster/placement/ranked-task.ts";
 const GONE = 10_000;
 const RETURN = 30_000;
 
+const LOCAL_RUN = {
+  isShared: false,
+  status: "enabled",
+  isExecuting: true,
+  error: "",
+  points: 0,
+  alerts: 0,
+  errors: 0,
+  nodes: [],
+};
+
 /** A member that starts and stops tasks immediately, as `TaskRunners` decides. */
 class Site implements LocalTasks {
   readonly member: FakeMember;
@@ -51,7 +62,8 @@ class Site implements LocalTasks {
     return false;
   }
 
-  runsOf(): undefined {}
+  runsOf = (tasks) =>
+    JSON.stringify(tasks.filter((id) => this.own.has(id)).map((id) => ({ ...LOCAL_RUN, id })));
 
   async join(): Promise<void> {
     await this.runners.join(this);
@@ -252,7 +264,6 @@ describe("placement", () => {
       { id: memberId(3), address: "host3:9092" },
     ]);
     expect(await sites.site(1).runners.owners("other")).toEqual([]);
-    // These members cannot answer for several tasks at once, like releases before 1.0.0.
     expect([...(await sites.site(1).runners.takenIds(["other", task]))]).toEqual([
       [task, { id: memberId(3), address: "host3:9092" }],
     ]);
