@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { HOST_SCRIPTS } from "#cli/host/scripts.ts";
 import { type Architecture, NAMES } from "./binaries.ts";
+import { CHECK_SPACE } from "./check-space.ts";
 import { run } from "./run.ts";
 
 /**
@@ -49,6 +50,7 @@ Description: highly available alerting and on-call for InfluxDB and Prometheus
     writeFileSync(path, `#!/bin/sh\nset -e\n[ "$1" = ${when} ] || exit 0\n${body}`);
     chmodSync(path, 0o755);
   };
+  script("preinst", "upgrade", CHECK_SPACE);
   script("postinst", "configure", makeUser + afterInstall);
   script("prerm", "remove", beforeRemove);
   const path = join(folder, `kapacitor_${version}_${deb}.deb`);

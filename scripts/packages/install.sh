@@ -17,6 +17,7 @@ if ! ./files/usr/bin/kapacitor version >/dev/null; then
   echo "this program does not run here; is it for another processor than $(uname -m)?" >&2
   exit 1
 fi
+[ -n "$prefix" ] || . ./check-space.sh
 mkdir -p "$prefix/"
 # A running program cannot be written over, but replaced.
 rm -f "$prefix/usr/bin/kapacitor"

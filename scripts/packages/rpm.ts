@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { HOST_SCRIPTS } from "#cli/host/scripts.ts";
 import { NAMES } from "./binaries.ts";
+import { CHECK_SPACE } from "./check-space.ts";
 import { EPOCH, type PackageInput } from "./deb.ts";
 import { run } from "./run.ts";
 
@@ -52,6 +53,7 @@ cp -a ${root}/. %{buildroot}/
 %config(noreplace) /etc/logrotate.d/kapacitor
 
 %pre
+${CHECK_SPACE}
 ${makeUser}
 %post
 ${afterInstall}

@@ -3,6 +3,7 @@
 import { copyFileSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { HOST_SCRIPTS } from "#cli/host/scripts.ts";
+import { CHECK_SPACE } from "./check-space.ts";
 import type { PackageInput } from "./deb.ts";
 import { run } from "./run.ts";
 import { SOURCES } from "./tree.ts";
@@ -13,6 +14,7 @@ export function makeTar({ root, architecture, version, folder, isQuick }: Packag
   mkdirSync(top);
   renameSync(root, join(top, "files"));
   copyFileSync(join(SOURCES, "install.sh"), join(top, "install.sh"));
+  writeFileSync(join(top, "check-space.sh"), CHECK_SPACE);
   writeFileSync(join(top, "make-user.sh"), HOST_SCRIPTS.makeUser);
   writeFileSync(join(top, "after-install.sh"), HOST_SCRIPTS.afterInstall);
   const path = join(folder, `${name}.tar.gz`);

@@ -12,7 +12,7 @@ import { jsonCodec, put, remove, type Store } from "#storage/store.ts";
 import { SUBSCRIPTION_TOKEN_LENGTH_MAX, SUBSCRIPTION_TOKENS_MAX } from "./limits.ts";
 import { type Permission, writeTo } from "./permissions.ts";
 
-/** `true` allows all databases. Only earlier releases stored that. */
+/** `true` allows all databases, for a stored token whose database is not known. */
 const Scope = Type.Union([Type.Literal(true), Type.Object({ database: Text })]);
 type Scope = Static<typeof Scope>;
 

@@ -23,21 +23,17 @@ import {
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { errorCode, errorMessage, isDiskFull } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
 import { BOLT_MAGIC, BOLT_MAGIC_AT } from "./bolt-file.ts";
 import { linkAs, lockHolder } from "./bolt-lock.ts";
 import { HOW_TO_RESTORE, restoreHintFor } from "./damage.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { encodeWrites } from "./encode.ts";
-import { LAYOUTS } from "./layouts/registry.ts";
+import { tablesOf } from "./layouts/registry.ts";
 import { CHECKPOINT_PAGES, LOCK_WAIT_MS, WAL_BYTES_KEPT } from "./limits.ts";
-import {
-  MIGRATIONS_TABLE,
-  migrate,
-  rewriteIndexTables,
-  SCHEMA_VERSION,
-  tableOf,
-} from "./migrations.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
+import { SCHEMA_VERSION } from "./upgrade/step.ts";
+import { type Upgrade, upgradeDatabase } from "./upgrade/upgrade.ts";
 
 /** Identifies our databases: the bytes "KAPA" at offset 68. */
 export const APPLICATION_ID = 0x4b415041;
@@ -52,6 +48,12 @@ export const KEPT_SUFFIX = ".bolt";
 /** Converts the contents of a Bolt database to our rows. Throws on failure. */
 export type BoltImport = (bolt: Uint8Array) => readonly Write[];
 
+/** How to convert a file that is not in the current format. Without a way, the file is rejected. */
+export interface Conversions {
+  readonly importBolt?: BoltImport;
+  readonly upgrade?: Upgrade;
+}
+
 /**
  * Opens the file exclusively, creating or migrating it as needed. Throws `StorageError` if the file
  * is foreign, newer, corrupt or in use.
@@ -59,14 +61,14 @@ export type BoltImport = (bolt: Uint8Array) => readonly Write[];
 export function openDatabaseFile(
   path: string,
   kinds: readonly AnyTableCodec[],
-  nowText: string,
-  importBolt?: BoltImport,
+  log: Log,
+  { importBolt, upgrade }: Conversions,
 ): Database {
   checkKindNames(kinds);
   const state = recognise(path);
   if (state === "absent") {
     rejectOrphanedWal(path);
-    createFile(path, kinds, { nowText, writes: [] });
+    createFile(path, kinds, []);
   } else if (state === "ours") {
     rejectTruncated(path);
     rejectNewerWal(path);
@@ -77,9 +79,9 @@ export function openDatabaseFile(
     throw damaged(path, "is damaged or is not a database of this program");
   else if (importBolt === undefined)
     throw cannotOpen(path, "is a Bolt database of another Kapacitor");
-  else importBoltFile(path, kinds, { nowText, importBolt });
+  else importBoltFile(path, kinds, importBolt);
   try {
-    return openOwn(path, kinds, nowText);
+    return openOwn(path, kinds, log, upgrade);
   } catch (cause) {
     if (cause instanceof StorageError) throw cause;
     throw new StorageError(explain(path, cause), { cause });
@@ -128,7 +130,7 @@ const DISK_PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 function checkKindNames(kinds: readonly AnyTableCodec[]): void {
-  const seen = new Set<string>([MIGRATIONS_TABLE]);
+  const seen = new Set<string>();
   for (const { name } of kinds) {
     if (!/^[a-z][a-z0-9_]*$/.test(name) || name.startsWith("sqlite_"))
       throw new StorageError(`kind name ${JSON.stringify(name)} cannot be a table name`);
@@ -291,7 +293,7 @@ function rejectOrphanedWal(path: string): void {
 function importBoltFile(
   path: string,
   kinds: readonly AnyTableCodec[],
-  how: { readonly nowText: string; readonly importBolt: BoltImport },
+  importBolt: BoltImport,
 ): void {
   const kept = path + KEPT_SUFFIX;
   const holder = lockHolder(path);
@@ -302,20 +304,16 @@ function importBoltFile(
   }
   let writes: readonly Write[];
   try {
-    writes = how.importBolt(readFileSync(path));
+    writes = importBolt(readFileSync(path));
     linkAs(path, kept);
   } catch (cause) {
     const why = `cannot be taken over and kept as ${kept}: ${errorMessage(cause)}`;
     throw new StorageError(cannotOpen(path, why).message, { cause });
   }
-  createFile(path, kinds, { nowText: how.nowText, writes });
+  createFile(path, kinds, writes);
 }
 
-function createFile(
-  path: string,
-  kinds: readonly AnyTableCodec[],
-  { nowText, writes }: { readonly nowText: string; readonly writes: readonly Write[] },
-): void {
+function createFile(path: string, kinds: readonly AnyTableCodec[], writes: readonly Write[]): void {
   const building = `${path}.new`;
   try {
     for (const suffix of ["", "-journal", "-wal", "-shm"])
@@ -328,7 +326,7 @@ function createFile(
       database.run("PRAGMA journal_mode = MEMORY");
       database.run("BEGIN IMMEDIATE");
       database.run(`PRAGMA application_id = ${APPLICATION_ID}`);
-      migrate(database, 0, nowText);
+      database.run(`PRAGMA user_version = ${SCHEMA_VERSION}`);
       createTables(database, kinds);
       const known = new Set(kinds.map(({ name }) => name));
       for (const { table, key, text } of encodeWrites(writes, (name) => known.has(name))) {
@@ -350,7 +348,12 @@ function createFile(
     if (existsSync(path + suffix)) rmSync(path + suffix, { force: true });
 }
 
-function openOwn(path: string, kinds: readonly AnyTableCodec[], nowText: string): Database {
+function openOwn(
+  path: string,
+  kinds: readonly AnyTableCodec[],
+  log: Log,
+  upgrade: Upgrade | undefined,
+): Database {
   const database = new Database(path, { readwrite: true, create: false });
   try {
     database.run(`PRAGMA busy_timeout = ${LOCK_WAIT_MS}`);
@@ -363,15 +366,10 @@ function openOwn(path: string, kinds: readonly AnyTableCodec[], nowText: string)
     database.run(`PRAGMA journal_size_limit = ${WAL_BYTES_KEPT}`);
     database.run(`PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     const version = readVersion(database);
-    database.run("BEGIN IMMEDIATE");
-    if (version < SCHEMA_VERSION) migrate(database, version, nowText);
-    createTables(database, kinds);
-    database.run("COMMIT");
-    try {
-      rewriteIndexTables(database);
-    } catch {
-      // The disk is probably full. The tables still work, and the next start retries.
-    }
+    const addTables = (): void => createTables(database, kinds);
+    if (version >= SCHEMA_VERSION) database.transaction(addTables).immediate();
+    else if (upgrade === undefined) throw cannotOpen(path, `has the outdated schema ${version}`);
+    else upgradeDatabase({ database, path, version, addTables }, upgrade, log);
     return database;
   } catch (error) {
     database.close();
@@ -380,8 +378,5 @@ function openOwn(path: string, kinds: readonly AnyTableCodec[], nowText: string)
 }
 
 function createTables(database: Database, kinds: readonly AnyTableCodec[]): void {
-  for (const { name, layout } of kinds) {
-    database.run(tableOf(name));
-    if (layout !== undefined) for (const sql of LAYOUTS[layout].tables(name)) database.run(sql);
-  }
+  for (const sql of kinds.flatMap(tablesOf)) database.run(sql);
 }

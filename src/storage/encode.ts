@@ -6,7 +6,6 @@
 import { errorMessage } from "#lib/errors.ts";
 import { readBack } from "#lib/read-back.ts";
 import { HOW_TO_RESTORE } from "./damage.ts";
-import { decodeWithWholeTimes } from "./fractional-times.ts";
 import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 
@@ -68,7 +67,7 @@ export function decodeValue<T>(
   text: string,
 ): T {
   try {
-    return decodeWithWholeTimes((row) => kind.decode(row, key), text);
+    return kind.decode(text, key);
   } catch (cause) {
     const what = `cannot decode ${kind.name}/${key}: ${errorMessage(cause)}`;
     throw new StorageError(`${what}. ${HOW_TO_RESTORE}`, { cause });

@@ -53,6 +53,9 @@ export const COPY_STEP_PAGES = 256;
 /** A copy must be opened within this time. Once open, it remains readable. */
 export const COPY_OPENED_WITHIN_MS = 10_000;
 
+/** An upgrade needs this many times the database's size: for the copy, and for the steps' log. */
+export const UPGRADE_SPACE_FACTOR = 2;
+
 /** How long opening waits for another process to release the database. */
 export const LOCK_WAIT_MS = 1000;
 

@@ -14,10 +14,9 @@ import type { Database, Statement } from "bun:sqlite";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { formatTime } from "#lib/time.ts";
 import { DatabaseCopier, sizeOf } from "./copy/database-copier.ts";
 import { restoreHintFor } from "./damage.ts";
-import { type BoltImport, openDatabaseFile } from "./database-file.ts";
+import { type Conversions, openDatabaseFile } from "./database-file.ts";
 import { decodeValue, type EncodedWrite, encodeWrites } from "./encode.ts";
 import { WalFile } from "./flush/log-file.ts";
 import { boundsOf } from "./key-order.ts";
@@ -123,18 +122,16 @@ export class SqliteStore implements Store {
 
   /**
    * Opens or creates the database and its tables. Throws `StorageError` if the file is foreign,
-   * newer, corrupt or in use. `importBolt` converts a Bolt database found at the path. Without it,
-   * such a file is rejected.
+   * newer, corrupt or in use.
    */
   static open(
     path: string,
     kinds: readonly AnyTableCodec[],
     clock: Clock,
     log: Log,
-    takeOver?: BoltImport,
+    conversions: Conversions = {},
   ): SqliteStore {
-    const now = clock.now();
-    const database = openDatabaseFile(path, kinds, formatTime(now.ms, now.ns), takeOver);
+    const database = openDatabaseFile(path, kinds, log, conversions);
     return new SqliteStore(path, kinds, { database, clock, log });
   }
 

@@ -25,7 +25,7 @@ export class StoredTopics implements TopicStore {
     const nowMs = this.#clock.now().ms;
     for (const page of this.#buffer.pages(topicEvents, "", RECOVERED_AT_ONCE)) {
       for (const [, { topic, state, resolvedAtMs = Number.POSITIVE_INFINITY }] of page) {
-        // The time is missing in rows of release 1.1.0, and wrong if the clock was set back.
+        // The time is missing in imported rows, and wrong if the clock was set back.
         if (state.level === OK && resolvedAtMs > nowMs) this.put(topic, state, true);
         yield { topic, state, ageMs: Math.max(0, nowMs - resolvedAtMs) };
       }

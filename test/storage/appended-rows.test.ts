@@ -5,12 +5,11 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "#lib/random.ts";
 import { AppendedRows, appendedTables } from "#storage/layouts/appended-rows.ts";
 import { COMPACTION_LENGTH_MIN, PACK_LENGTH_MAX } from "#storage/limits.ts";
-import { tableOf } from "#storage/migrations.ts";
 import { StorageError } from "#storage/store.ts";
 
 function disk() {
   const database = new Database(":memory:");
-  for (const statement of [tableOf("things"), ...appendedTables("things")]) database.run(statement);
+  for (const statement of appendedTables("things")) database.run(statement);
   const read = { length: 0 };
   const sql = {
     run: (text, parameters) => database.query(text).run(...parameters),
@@ -77,8 +76,9 @@ test("compaction bounds the table, and reads little in each transaction", () => 
 
 test("a deletion stays in effect after compaction has dropped it", () => {
   const { database, open } = disk();
-  database.run("INSERT INTO things VALUES ('kept', '1'), ('changed', '2'), ('deleted', '3')");
   const rows = open();
+  commit(rows, Object.entries({ kept: "1", changed: "2", deleted: "3" }));
+  rows.flush();
   expect(Object.fromEntries(rows.rows())).toEqual({ kept: "1", changed: "2", deleted: "3" });
   const large = ["large", "x".repeat(COMPACTION_LENGTH_MIN)];
   commit(rows, [["changed", "4"], ["deleted"], large, ["large"]]);

@@ -34,7 +34,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 const sizeOf: BoltImport = (bytes) => [put(things, "size", bytes.length)];
 const open = (takeOver = sizeOf): SqliteStore =>
-  SqliteStore.open(path, [things], systemClock, silentLog, takeOver);
+  SqliteStore.open(path, [things], systemClock, silentLog, { importBolt: takeOver });
 
 async function expectTaken(): Promise<void> {
   const store = open();

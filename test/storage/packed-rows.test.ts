@@ -86,25 +86,6 @@ describe("packs", () => {
     expect(inFile()).toEqual({ packs: 0, noted: 0, length: 0 });
   });
 
-  test("rows of an earlier release are read, changed and removed", async () => {
-    const earlier = open({ ...single, removalsMayWait: true });
-    await earlier.commit([put(single, "a", 1), put(single, "b", 2), put(single, "c", 3)]);
-    await earlier.close();
-    const store = open();
-    await store.commit([put(things, "b", 20), remove(things, "c"), put(things, "d", 4)]);
-    const expected = [
-      ["a", 1],
-      ["b", 20],
-      ["d", 4],
-    ];
-    expect(store.table(things).entries()).toEqual(expected as never);
-    expect(store.table(things).get("a")).toBe(1);
-    await store.close();
-    const again = open();
-    expect(again.table(things).entries()).toEqual(expected as never);
-    await again.close();
-  });
-
   test("little that is left does not keep much that is gone", async () => {
     const store = open();
     const text = "x".repeat(100_000);

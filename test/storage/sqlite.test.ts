@@ -19,9 +19,9 @@ import { VirtualClock } from "#lib/clock.ts";
 import { Unknown } from "#lib/decoder.ts";
 import { silentLog } from "#lib/log.ts";
 import { FLUSH_PAUSE_MAX_MS, GROUP_COMMITS_MAX, LATE_FLUSH_MS } from "#storage/limits.ts";
-import { rewriteIndexTables, SCHEMA_VERSION } from "#storage/migrations.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import { jsonCodec, put, remove, StorageError } from "#storage/store.ts";
+import { SCHEMA_VERSION } from "#storage/upgrade/step.ts";
 
 const things = jsonCodec("things", Unknown);
 const patient = { ...jsonCodec("patient", Unknown), removalsMayWait: true };
@@ -290,66 +290,8 @@ describe("file", () => {
     const raw = new Database(path, { readonly: true });
     expect(raw.query("PRAGMA journal_mode").get()).toEqual({ journal_mode: "wal" });
     expect(raw.query("PRAGMA application_id").get()).toEqual({ application_id: 0x4b415041 });
-    expect(raw.query("SELECT version FROM schema_migrations").all()).toEqual(
-      Array.from({ length: SCHEMA_VERSION }, (_, i) => ({ version: i + 1 })),
-    );
+    expect(raw.query("PRAGMA user_version").get()).toEqual({ user_version: SCHEMA_VERSION });
     raw.close();
-  });
-
-  /** Rows "a" to "c" in tables as a release with this schema number made them. */
-  function earlierDatabase(version: 1 | 2): Database {
-    const old = new Database(path, { create: true });
-    old.run("PRAGMA application_id = 0x4b415041");
-    old.run(
-      "CREATE TABLE schema_migrations (version INTEGER PRIMARY KEY, name TEXT NOT NULL, applied TEXT NOT NULL)",
-    );
-    for (let step = 1; step <= version; step++) {
-      old.run("INSERT INTO schema_migrations VALUES (?, '', '')", [step]);
-    }
-    const layout = version === 2 ? "WITHOUT ROWID" : "";
-    old.run(
-      `CREATE TABLE topic_events (key TEXT PRIMARY KEY NOT NULL, value TEXT NOT NULL) ${layout}`,
-    );
-    for (const key of ["b", "a", "c"]) {
-      old.run("INSERT INTO topic_events VALUES (?, ?)", [key, JSON.stringify(key)]);
-    }
-    old.run(`PRAGMA user_version = ${version}`);
-    return old;
-  }
-
-  const INDEX_TABLES = "SELECT name FROM sqlite_schema WHERE sql LIKE '%WITHOUT ROWID'";
-
-  test.each([1, 2] as const)(
-    "states of schema %p are kept, in ordinary tables",
-    async (version) => {
-      earlierDatabase(version).close();
-      const kind = jsonCodec("topic_events", Unknown);
-      const store = SqliteStore.open(path, [kind], systemClock, silentLog);
-      expect(store.table(kind).entries()).toEqual([
-        ["a", "a"],
-        ["b", "b"],
-        ["c", "c"],
-      ]);
-      await store.commit([put(kind, "b", "B")]);
-      await store.close();
-      const raw = new Database(path, { readonly: true });
-      expect(raw.query(INDEX_TABLES).all()).toEqual([]);
-      expect(raw.query("SELECT value FROM topic_events WHERE key = 'b'").get()).toEqual({
-        value: '"B"',
-      });
-      raw.close();
-    },
-  );
-
-  test("tables stay as they were where there is no room to write them anew", () => {
-    const old = earlierDatabase(2);
-    old.run("INSERT INTO topic_events VALUES ('d', ?)", ["x".repeat(100_000)]);
-    const { page_count } = old.query("PRAGMA page_count").get() as { page_count: number };
-    old.run(`PRAGMA max_page_count = ${page_count + 5}`);
-    expect(() => rewriteIndexTables(old)).toThrow("full");
-    expect(old.query(INDEX_TABLES).all()).toEqual([{ name: "topic_events" }]);
-    expect(old.query("SELECT key FROM topic_events").all()).toHaveLength(4);
-    old.close();
   });
 
   test("a second opener gets the error that the file is in use", async () => {

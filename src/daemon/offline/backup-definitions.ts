@@ -12,7 +12,6 @@ import { alertmanagerConfigs, type ConfigSource, teamConfigs } from "#alertmanag
 import { sharedRecords } from "#cluster/replication/tables.ts";
 import type { ApiDefinitions } from "#definitions/actual.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { silentLog } from "#lib/log.ts";
 import type { SharedRecord } from "#lib/shared-records.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
 import { exportedRota } from "#oncall/rota-files.ts";
@@ -20,12 +19,11 @@ import { declarationRecords } from "#posted-alerts/check-ins.ts";
 import { sourceRecords } from "#posted-alerts/sources/definition.ts";
 import { exportKeys, hasSecrets } from "#routes/editor/stored-secrets.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
-import { SqliteStore } from "#storage/sqlite.ts";
 import type { Store } from "#storage/store.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { handlerDefinitions } from "#topics/tables.ts";
 import { systemClock } from "../process/system.ts";
-import { STORED_KINDS } from "../start/base.ts";
+import { openBackupCopy } from "../start/base.ts";
 import { checkReadable } from "./restore.ts";
 
 export interface BackupContents {
@@ -47,7 +45,7 @@ export async function readBackup(backup: string): Promise<BackupContents> {
   try {
     const copy = join(directory, "kapacitor.db");
     copyFileSync(backup, copy);
-    const store = SqliteStore.open(copy, STORED_KINDS, systemClock, silentLog);
+    const store = openBackupCopy(copy, systemClock);
     try {
       return definitionsIn(store);
     } finally {

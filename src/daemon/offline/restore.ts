@@ -21,13 +21,12 @@ import { silentLog } from "#lib/log.ts";
 import { findCorruption } from "#storage/copy/integrity-check.ts";
 import { isOurDatabase } from "#storage/database-file.ts";
 import { syncDirectory } from "#storage/durable-file.ts";
-import { SqliteStore } from "#storage/sqlite.ts";
 import { TolerantStore } from "#storage/unreadable/tolerant-store.ts";
 import { taskDefinitions } from "#tasks/cluster/tables.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { forgetCluster } from "../cluster/new-member.ts";
 import { systemClock } from "../process/system.ts";
-import { STORED_KINDS } from "../start/base.ts";
+import { openBackupCopy } from "../start/base.ts";
 
 export interface Restored {
   readonly database: string;
@@ -81,7 +80,7 @@ export function checkReadable(backup: string): void {
 }
 
 async function readBack(path: string): Promise<Omit<Restored, "database">> {
-  const database = SqliteStore.open(path, STORED_KINDS, systemClock, silentLog);
+  const database = openBackupCopy(path, systemClock);
   const store = new TolerantStore(database, systemClock, silentLog);
   try {
     await forgetCluster(store);

@@ -36,8 +36,9 @@ import { ruleHistories } from "#health/inputs/input-history.ts";
 import { ServerCertificates } from "#health/server-certificates.ts";
 import { mqttRuleSets, mqttTopics } from "#ingest/messages/retained-messages.ts";
 import { spooledWrites } from "#ingest/subscriptions/write-spool.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
-import type { Log } from "#lib/log.ts";
+import { type Log, silentLog } from "#lib/log.ts";
 import { setLocalZone } from "#lib/zones/time-zone.ts";
 import { readOriginal } from "#migration/bolt-import.ts";
 import { deletedRuleKind } from "#orphans/deleted-rules.ts";
@@ -50,7 +51,7 @@ import { RECORDING_KINDS } from "#replay/recordings/recording-store.ts";
 import { silences } from "#silences/table.ts";
 import { sourceAges } from "#sources/source-ages.ts";
 import { HOW_TO_RESTORE } from "#storage/damage.ts";
-import { KEPT_SUFFIX } from "#storage/database-file.ts";
+import { type BoltImport, KEPT_SUFFIX } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
 import { TolerantStore } from "#storage/unreadable/tolerant-store.ts";
@@ -65,6 +66,7 @@ import { REPLICATION_KINDS } from "../cluster/replication-tables.ts";
 import { Identity } from "../process/identity.ts";
 import { machineZone } from "../process/machine-zone.ts";
 import type { RunOptions } from "../run-options.ts";
+import { upgradeSteps } from "./upgrade-steps.ts";
 
 /** The tables of user definitions. */
 const DEFINITION_KINDS: readonly AnyTableCodec[] = [
@@ -182,7 +184,7 @@ function openStore(
       advice: HOW_TO_RESTORE,
     });
   }
-  return SqliteStore.open(storage.boltdb, STORED_KINDS, clock, log, (bolt) => {
+  const importBolt: BoltImport = (bolt) => {
     const taker = { member: identity.serverId as MemberId, nowMs: clock.now().ms };
     const { writes, counts, problems } = readOriginal(bolt, taker);
     for (const err of problems) log.error("skipped an entry of the imported database", { err });
@@ -191,7 +193,15 @@ function openStore(
       ...counts,
     });
     return writes;
-  });
+  };
+  const upgrade = { steps: upgradeSteps(STORED_KINDS), keepsCopy: true };
+  return SqliteStore.open(storage.boltdb, STORED_KINDS, clock, log, { importBolt, upgrade });
+}
+
+/** Opens the copy of a backup, and migrates it. */
+export function openBackupCopy(path: string, clock: Clock): SqliteStore {
+  const upgrade = { steps: upgradeSteps(STORED_KINDS), keepsCopy: false };
+  return SqliteStore.open(path, STORED_KINDS, clock, silentLog, { upgrade });
 }
 
 /** Read at use time: the cluster ID changes when this member joins or leaves. */

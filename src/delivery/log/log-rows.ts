@@ -1,9 +1,8 @@
 /**
  * The stored form of the notification log.
  *
- * A record has one small row in `notification_log`. The events that it holds are in the tables that
- * release 1.0.0 uses for them, so an upgrade needs no conversion and a rollback loses no
- * notification.
+ * A record has one small row in `notification_log`. The events that it holds are in tables of their
+ * own, from which the record is rebuilt if that row is lost.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -20,8 +19,8 @@ import { alertSteps, deferredEvents, pendingAlerts, reminders } from "#ownership
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import type { RequestInFlight } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
-import { convertBegun, convertDeferred, convertEscalation, convertRefresh } from "./legacy-rows.ts";
-import { LogRecord, positionOf } from "./record.ts";
+import { convertDeferred, convertEscalation, convertRefresh } from "./missing-row.ts";
+import { AT_ONCE, LogRecord, positionOf } from "./record.ts";
 
 const readHandlerKey = decoder(tuple({ topic: Text, handler: Text }));
 const readRecordKey = decoder(tuple({ topic: Text, handler: Text, id: Text }));
@@ -40,8 +39,8 @@ const RecordRow = Type.Object({
   /** An event was pending. If that event is not stored, it is rebuilt from the topic's state. */
   queued: Marker,
   restarted: Marker,
-  /** Releases before 1.7.0 read and write the start of a wait here, and not in `entry`. */
-  begun: Type.Optional(Count),
+  /** The page skipped its delay. `entry` cannot say so, because there a time of 0 means no page. */
+  atOnce: Marker,
   reassigned: Type.Optional(oneOf(["due", "sent"])),
   ackBy: Type.Optional(Text),
   groupId: Type.Optional(Text),
@@ -138,8 +137,8 @@ function recordRow(record: LogRecord): RecordRow {
   if (record.isUnsure || record.isSending) row.unsure = true;
   if (record.pending !== "no") row.queued = true;
   if (record.escalation?.isRestarted) row.restarted = true;
-  const begunMs = record.isNotified ? record.sent?.page?.firstMs : undefined;
-  if (begunMs !== undefined) row.begun = Math.max(0, Math.round(begunMs));
+  const page = record.isNotified ? record.sent?.page : undefined;
+  if (page !== undefined && Math.round(page.firstMs) <= AT_ONCE) row.atOnce = true;
   if (record.reassigned !== "no") row.reassigned = record.reassigned;
   if (record.ackBy !== undefined) row.ackBy = record.ackBy;
   if (record.groupId !== undefined) row.groupId = record.groupId;
@@ -210,7 +209,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     record.rows |= 1 << TABLES.findIndex(({ name }) => name === table.name);
     return record;
   };
-  const rows = new Map<LogRecord, RecordRow>();
+  const restarted: LogRecord[] = [];
   for (const [key, { since, deleted, definition }] of store.table(notificationHandlers).entries()) {
     const { topic, handler } = readHandlerKey(JSON.parse(key));
     Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted, definition });
@@ -226,7 +225,9 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     record.groupId = row.groupId;
     record.displaced = row.displaced;
     if (request !== undefined) loadRequest(record, request);
-    if (row.restarted === true || row.begun !== undefined) rows.set(record, row);
+    if (row.atOnce === true && entry.sent !== undefined)
+      record.sent = { ...entry.sent, page: { roundMs: 0, firstMs: AT_ONCE } };
+    if (row.restarted === true) restarted.push(record);
   }
   const readers = [
     [reminders, readRefresh],
@@ -239,10 +240,7 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
       read(recordOf(row.event.topic, row.handler, row.event.id, table), row);
     }
   }
-  for (const [record, { begun, restarted = false }] of rows) {
-    if (record.escalation) record.escalation.isRestarted = restarted;
-    if (begun !== undefined) convertBegun(record, begun);
-  }
+  for (const { escalation } of restarted) if (escalation) escalation.isRestarted = true;
 }
 
 /** True if a row was unreadable, so that a firing alert without a record may not have been sent. */
@@ -250,7 +248,7 @@ export function hasLostRecords(store: Store): boolean {
   return [...TABLES, pendingAlerts].some((table) => store.hasLost?.(table));
 }
 
-/** True if the record has a row in `notification_log`, and not only in the older tables. */
+/** True if the record has a row in `notification_log`, and not only in the tables of events. */
 function hasRow(record: LogRecord): boolean {
   return (record.rows & 1) !== 0;
 }
@@ -280,7 +278,7 @@ function readEscalation(record: LogRecord, row: DeferredEvent): void {
       isSuspended: false,
     };
   }
-  convertEscalation(record, row, hasRow(record));
+  if (!hasRow(record)) convertEscalation(record, row);
 }
 
 function readDeferred(record: LogRecord, { event, lastSentLevel, since }: DeferredEvent): void {

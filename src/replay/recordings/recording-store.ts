@@ -29,7 +29,7 @@ const shared = {
   error: Text,
   status: Status,
   progress: Type.Number(),
-  /** Absent in rows from older releases. */
+  /** Absent if it is not known, as for a file that was found in the directory. */
   started: Type.Optional(Text),
 };
 
@@ -38,10 +38,7 @@ const RecordingSchema = Type.Object({
   type: Type.Union([Type.Literal("stream"), Type.Literal("batch")]),
   /** The size in bytes. It is 0 while recording, and −1 if the file is missing. */
   size: Type.Number(),
-  /**
-   * The task whose data was recorded. Absent for queries, imported files and rows from older
-   * releases.
-   */
+  /** The task whose data was recorded, if it is known. Absent for queries and imported files. */
   task: Type.Optional(Text),
   /** Set if the recording lacks the points of the cluster's other partitions. */
   partition: Type.Optional(Text),

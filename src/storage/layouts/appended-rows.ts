@@ -30,7 +30,6 @@ export function appendedTables(kind: string): readonly string[] {
 }
 
 export class AppendedRows implements Layout {
-  readonly #kind: string;
   readonly #table: string;
   readonly #insert: string;
   readonly #sql: Sql;
@@ -47,7 +46,6 @@ export class AppendedRows implements Layout {
   #budget = 0;
 
   constructor(kind: string, sql: Sql) {
-    this.#kind = kind;
     this.#table = `${kind}_changes`;
     this.#insert = `INSERT INTO "${this.#table}" (rows) VALUES (?)`;
     this.#sql = sql;
@@ -76,7 +74,7 @@ export class AppendedRows implements Layout {
 
   flush(): void {
     if (this.#keys.length === 0) return;
-    this.#length ??= this.#open();
+    this.#length ??= this.#number("sum(length(rows))");
     const appended = this.#append(this.#keys, this.#texts);
     this.#keys = [];
     this.#texts = [];
@@ -95,7 +93,7 @@ export class AppendedRows implements Layout {
   }
 
   rows(): ReadonlyMap<string, string> {
-    const rows = new Map(this.#plainRows().map(({ key, value }) => [key, value]));
+    const rows = new Map<string, string>();
     const replay = (keys: readonly string[], texts: readonly (string | undefined)[]): void =>
       keys.forEach((key, at) => {
         const text = texts[at];
@@ -108,19 +106,6 @@ export class AppendedRows implements Layout {
     }
     replay(this.#keys, this.#texts);
     return rows;
-  }
-
-  /** Moves the rows from before the table had this layout, and returns the length of all packs. */
-  #open(): number {
-    const rows = this.#plainRows();
-    if (rows.length > 0) {
-      this.#append(
-        rows.map(({ key }) => key),
-        rows.map(({ value }) => value),
-      );
-      this.#sql.run(`DELETE FROM "${this.#kind}"`, []);
-    }
-    return this.#number("sum(length(rows))");
   }
 
   /** Returns the length of the new packs. */
@@ -204,10 +189,6 @@ export class AppendedRows implements Layout {
       after = pack.key;
       yield pack;
     }
-  }
-
-  #plainRows(): readonly Row[] {
-    return this.#sql.read(`SELECT key, value FROM "${this.#kind}"`, []);
   }
 
   #number(aggregate: string): number {

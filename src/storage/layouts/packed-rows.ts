@@ -4,8 +4,7 @@
  * table until the pack is empty.
  *
  * This touches far fewer pages than individual rows. An in-memory index maps keys to packs,
- * deletions are written once per flush, and sparse packs are compacted. Individual rows from older
- * releases stay in the main table until they are deleted.
+ * deletions are written once per flush, and sparse packs are compacted.
  */
 
 import { Count, decoder, listOf } from "#lib/decoder.ts";
@@ -43,8 +42,7 @@ interface RowLocation {
 /** An undo log entry for an in-memory change made by the current commit. */
 type Step =
   | { readonly kind: "packed"; readonly pack: Pack }
-  | { readonly kind: "gone"; readonly key: string; readonly location: RowLocation }
-  | { readonly kind: "single"; readonly key: string };
+  | { readonly kind: "gone"; readonly key: string; readonly location: RowLocation };
 
 /** Returns the statements that create the pack and deletion tables. */
 export function packTables(kind: string): readonly string[] {
@@ -61,8 +59,6 @@ export class PackedRows implements Layout {
   #loaded = false;
   readonly #packs = new Map<number, Pack>();
   readonly #locations = new Map<string, RowLocation>();
-  /** Keys of individual rows written by older releases. */
-  readonly #singles = new Set<string>();
   /** Packs with deletions that are not written yet. */
   readonly #dirty = new Set<Pack>();
   #puts = new Map<string, string>();
@@ -120,28 +116,18 @@ export class PackedRows implements Layout {
 
   get(key: string): string | undefined {
     this.#load();
-    if (this.#singles.has(key)) {
-      const find = `SELECT key, value FROM "${this.#kind}" WHERE key = ?`;
-      return this.#sql.read(find, [key])[0]?.value;
-    }
     const location = this.#locations.get(key);
     return location === undefined ? undefined : this.#rowsOf(location.pack).get(key);
   }
 
   *rows(): Iterable<readonly [key: string, text: string]> {
     this.#load();
-    const singles = this.#sql.read(`SELECT key, value FROM "${this.#kind}"`, []);
-    for (const { key, value } of singles) yield [key, value];
     for (const pack of this.#packs.values()) yield* this.#rowsOf(pack);
   }
 
   #remove(key: string): void {
     const location = this.#locations.get(key);
     if (location !== undefined) this.#takeOut(key, location);
-    else if (this.#singles.delete(key)) {
-      this.#steps.push({ kind: "single", key });
-      this.#sql.run(`DELETE FROM "${this.#kind}" WHERE key = ?`, [key]);
-    }
   }
 
   #takeOut(key: string, location: RowLocation): void {
@@ -156,8 +142,7 @@ export class PackedRows implements Layout {
   }
 
   #undo(step: Step): void {
-    if (step.kind === "single") this.#singles.add(step.key);
-    else if (step.kind === "packed") this.#forget(step.pack);
+    if (step.kind === "packed") this.#forget(step.pack);
     else {
       const { pack, at } = step.location;
       const length = pack.lengths[at] ?? 0;
@@ -269,11 +254,7 @@ export class PackedRows implements Layout {
     this.#packs.clear();
     this.#locations.clear();
     this.#dirty.clear();
-    this.#singles.clear();
     [this.#length, this.#live] = [0, 0];
-    for (const { key } of this.#sql.read(`SELECT key, '' AS value FROM "${name}"`, [])) {
-      this.#singles.add(key);
-    }
     const gone = new Map(
       this.#sql
         .read(`SELECT CAST(id AS TEXT) AS key, places AS value FROM "${name}_gone"`, [])

@@ -8,7 +8,6 @@
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { decodeWithWholeTimes } from "../fractional-times.ts";
 import {
   type AnyTableCodec,
   type RangeOptions,
@@ -83,7 +82,7 @@ export class TolerantStore implements Store {
 
   #decode<T>(kind: TableCodec<T>, key: string, text: string): T | undefined {
     try {
-      const value = decodeWithWholeTimes((row) => kind.decode(row, key), text);
+      const value = kind.decode(text, key);
       // A codec that tolerates damage must not hide it.
       if (value === undefined) throw new Error("the row has an unknown form");
       return value;

@@ -97,7 +97,7 @@ test("the queued level changes of an alert share one disk commit", async () => {
   expect(stored).toEqual(levels.map((level, i) => [level, i < levels.length - 1]));
 });
 
-test("an escalation continues after an upgrade from the storage format of release 1.0.0", async () => {
+test("an escalation continues after its rows of the notification log are lost", async () => {
   const first = start({ after: "10s", repeat: "30s" });
   first.fake.answer = async () => SENT;
   first.raise(CRITICAL);

@@ -1,12 +1,20 @@
 /** The compiled program on a small disk of its own that becomes full, or cannot be written to. */
 
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
 import { quietPeriod } from "#test/support/until.ts";
-import { mustRun, until } from "../../../scripts/lab/lab.ts";
+import { freePort, mustRun, until } from "../../../scripts/lab/lab.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-disk-"));
 const disks: SmallDisk[] = [];
@@ -140,6 +148,37 @@ describe.skipIf(!canMount)("a disk", () => {
       await until("the alert", () => readFileSync(told, "utf8").includes("CRITICAL"));
       expect(lone.log()).toContain("the server starts without it");
       expect(lone.log()).toContain(`free some space in ${join(directory, "data")}`);
+    } finally {
+      await lone.close();
+    }
+  });
+
+  test("that is full stops a migration and changes nothing, but does not stop a migrated server", async () => {
+    const { path: disk, inside, file } = await smallDisk("migrated", "size=8m");
+    const options = { directory: join(scratch, "on-migrated"), disk, inside };
+    const fill = () =>
+      expect(() => {
+        for (;;) writeFileSync(file("fill"), Buffer.alloc(4_096), { flag: "a" });
+      }).toThrow("ENOSPC");
+    const released = Bun.gunzipSync(
+      readFileSync("test/released/1.10.0/stopped/data/kapacitor.db.gz"),
+    );
+    writeFileSync(file("kapacitor.db"), released);
+    fill();
+    const { code, stderr } = await refusedLone(options);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`MiB of free space in ${disk}`)]);
+    expect(readdirSync(file("")).sort()).toEqual(["fill", "kapacitor.db"]);
+    expect(readFileSync(file("kapacitor.db")).equals(released)).toBe(true);
+
+    rmSync(file("fill"));
+    // The stored routes name a host that does not exist, so their requests go to a closed port.
+    const proxy = `HTTP_PROXY=http://127.0.0.1:${await freePort("127.0.0.1")}`;
+    const lone = await startLone({ ...options, inside: [...inside, "env", proxy] });
+    try {
+      const start = await lone.stop();
+      fill();
+      await start();
+      expect(await (await fetch(`${lone.url}/api/v2/alerts`)).text()).toContain("Lasting");
     } finally {
       await lone.close();
     }

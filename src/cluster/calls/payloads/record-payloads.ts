@@ -7,7 +7,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { convert, listOf, Text } from "#lib/decoder.ts";
 import type { Converted } from "#lib/wire-type.ts";
-import { decodeWithWholeTimes } from "#storage/fractional-times.ts";
 import type { RecordKind } from "#storage/stored-records.ts";
 import { defineCall, Nothing } from "../../rpc/define-call.ts";
 
@@ -43,7 +42,7 @@ export function wireRecords<Change>({
   isTooLarge(change: Change): boolean;
 }): WireRecords<Change> {
   const row = convert(Text, (text) => {
-    const change = decodeWithWholeTimes(kind.decode, text);
+    const change = kind.decode(text);
     if (isTooLarge(change)) throw new Error("too large");
     return change;
   });

@@ -1,0 +1,20 @@
+/** Moves the rows that were written before their table had a layout into that layout. */
+
+import type { UpgradeStep } from "../step.ts";
+import type { StoredTable } from "../stored-rows.ts";
+
+const TABLES: readonly StoredTable[] = [
+  { name: "pending_alerts", layout: "packed" },
+  { name: "notification_log", layout: "appended" },
+];
+
+export const packRows: UpgradeStep = {
+  version: 4,
+  run(rows) {
+    for (const table of TABLES) {
+      const { name } = table;
+      for (const [key, text] of rows.entries({ name })) rows.insert(table, key, text);
+      rows.database.run(`DROP TABLE IF EXISTS "${name}"`);
+    }
+  },
+};

@@ -1,0 +1,80 @@
+/** The rows of a database as text, for the steps of a migration. A missing table counts as empty. */
+
+import type { Database } from "bun:sqlite";
+import { decodePackHead, encodePack, packValues, type Row, type Sql } from "../layouts/layout.ts";
+import { LAYOUTS, tablesOf } from "../layouts/registry.ts";
+import type { AnyTableCodec } from "../store.ts";
+
+/** A table with the layout that it has at the step's version. */
+export type StoredTable = Pick<AnyTableCodec, "name" | "layout">;
+
+export class StoredRows {
+  /** For changes to the tables themselves. */
+  readonly database: Database;
+  readonly #sql: Sql;
+
+  constructor(database: Database) {
+    this.database = database;
+    this.#sql = {
+      run: (sql, parameters) => void database.query(sql).run(...parameters),
+      read: (sql, parameters) => database.query<Row, string[]>(sql).all(...parameters),
+      // A damaged pack stays where it is, so that the server finds it and reports the loss.
+      onUnreadable: () => {},
+    };
+  }
+
+  /** Yields the rows in no particular order. */
+  entries(table: StoredTable): Iterable<readonly [key: string, text: string]> {
+    const { name, layout } = table;
+    if (layout === undefined) return this.#scan(name, "key", "value");
+    return this.#exists(LAYOUTS[layout].packs(name))
+      ? LAYOUTS[layout].open(name, this.#sql).rows()
+      : [];
+  }
+
+  /** Replaces the text of each row. In a layout, `convert` also gets rows that are obsolete. */
+  update({ name, layout }: StoredTable, convert: (text: string, key: string) => string): void {
+    if (layout === undefined) {
+      for (const [key, text] of this.#scan(name, "key", "value")) {
+        const converted = convert(text, key);
+        if (converted !== text)
+          this.#sql.run(`UPDATE "${name}" SET value = ? WHERE key = ?`, [converted, key]);
+      }
+      return;
+    }
+    const packs = LAYOUTS[layout].packs(name);
+    for (const [id, pack] of this.#scan(packs, "id", "rows")) {
+      const head = decodePackHead(this.#sql, packs, { key: id, value: pack });
+      const texts = packValues(pack, head);
+      const converted = texts.map((text, at) => text && convert(text, head.keys[at] as string));
+      if (converted.every((text, at) => text === texts[at])) continue;
+      const update = `UPDATE "${packs}" SET rows = ? WHERE id = ?`;
+      this.#sql.run(update, [encodePack(head.keys, converted), id]);
+    }
+  }
+
+  /** Adds a row whose key is new to the table, and creates the table if it is missing. */
+  insert(table: StoredTable, key: string, text: string): void {
+    const { name, layout } = table;
+    for (const sql of tablesOf(table)) this.#sql.run(sql, []);
+    if (layout === undefined) this.#sql.run(`INSERT INTO "${name}" VALUES (?, ?)`, [key, text]);
+    else {
+      const insert = `INSERT INTO "${LAYOUTS[layout].packs(name)}" (rows) VALUES (?)`;
+      this.#sql.run(insert, [encodePack([key], [text])]);
+    }
+  }
+
+  #exists(table: string): boolean {
+    return this.#sql.read("SELECT 1 FROM sqlite_schema WHERE name = ?", [table]).length > 0;
+  }
+
+  /** Reads one row at a time, because a table can exceed the memory and is written meanwhile. */
+  *#scan(table: string, key: string, value: string): Generator<readonly [string, string]> {
+    if (!this.#exists(table)) return;
+    const next = `SELECT rowid AS at, CAST(${key} AS TEXT) AS key, CAST(${value} AS TEXT) AS value
+       FROM "${table}" WHERE rowid > ? ORDER BY rowid LIMIT 1`;
+    using statement = this.database.prepare<Row & { at: number }, [number]>(next);
+    for (let row = statement.get(0); row !== null; row = statement.get(row.at))
+      yield [row.key, row.value];
+  }
+}

@@ -1,0 +1,148 @@
+/** What each step of the migration makes of the rows of earlier releases. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import { HandlerLog } from "#delivery/log/handler-log.ts";
+import { loadLog, notificationLog, putRecord } from "#delivery/log/log-rows.ts";
+import { sentOf } from "#delivery/log/record.ts";
+import { encodeLogEntry } from "#ownership/protocol/log-entry.ts";
+import { alertSteps } from "#ownership/tables.ts";
+import { silences } from "#silences/table.ts";
+import { encodePack } from "#storage/layouts/layout.ts";
+import { tableOf, tablesOf } from "#storage/layouts/registry.ts";
+import { event } from "#test/alert/support.ts";
+import { contentsOf, databasePaths, STEPS, upgraded, writeOutdated } from "./support.ts";
+
+const newPath = databasePaths();
+
+async function upgrade(tables, read, ...statements) {
+  const path = newPath();
+  writeOutdated(path, tables, ...statements);
+  const store = upgraded(path);
+  try {
+    return await read(store);
+  } finally {
+    await store.close();
+  }
+}
+
+const textsOf = (name) => (store) => store.table({ name, decode: String }).entries();
+
+test("a WITHOUT ROWID table becomes an ordinary one with the same rows", async () => {
+  const path = newPath();
+  const create = `${tableOf("topic_events")} WITHOUT ROWID`;
+  writeOutdated(path, { topic_events: { b: "2", a: "1" } }, create);
+  const rowids = [];
+  const run = ({ database }) => rowids.push(database.query("SELECT rowid FROM topic_events").all());
+  await upgraded(path, [...STEPS, { version: Infinity, run }]).close();
+  expect(rowids[0]).toHaveLength(2);
+  expect(contentsOf(path).tables.topic_events.flat()).toEqual(["a", "1", "b", "2"]);
+});
+
+test("single rows join the packs of their table, and a damaged pack is still reported", async () => {
+  const read = (store) => {
+    const skipped = [];
+    store.skipUnreadablePacks(({ key }) => skipped.push(key));
+    return [textsOf("pending_alerts")(store).flat(), skipped];
+  };
+  const found = await upgrade(
+    { pending_alerts: { a: "é😀", c: "3" } },
+    read,
+    ...tablesOf({ name: "pending_alerts", layout: "packed" }),
+    `INSERT INTO pending_alerts_packs VALUES (1, '${encodePack(["b"], ["2"])}'), (2, 'damaged')`,
+  );
+  expect(found).toEqual([["a", "é😀", "b", "2", "c", "3"], ["2"]]);
+});
+
+const COMMENT = 'since [1799031645123.5], says "1799031645123.5000000"';
+const SILENCE = JSON.stringify({
+  id: "s1",
+  matchers: [{ name: "tag:host", value: "db1", isRegex: false, isEqual: true }],
+  starts: "1799031642123.4563789000",
+  ends: "1799038842123.4563000000",
+  plannedEnds: "1799038842123.4563000000",
+  author: "anna",
+  comment: COMMENT,
+  startsNow: true,
+  endsByClock: true,
+  version: { counter: 1, member: "m1" },
+});
+const EXPECTED = {
+  starts: { ms: 1799031642123, ns: 789_000 },
+  ends: { ms: 1799038842123, ns: 0 },
+  comment: COMMENT,
+};
+
+const silenceIn = (store) => store.table(silences).get("s1").silence;
+
+test("a silence with fractional times keeps its period and its text", async () => {
+  expect(() => silences.decode(SILENCE)).toThrow("starts");
+  expect(await upgrade({ silences: { s1: SILENCE } }, silenceIn)).toMatchObject(EXPECTED);
+});
+
+test("a row with other damage does not stop the upgrade, and is still rejected", async () => {
+  const tables = { silences: { s1: SILENCE.replace('"anna"', "7") } };
+  await expect(upgrade(tables, silenceIn)).rejects.toThrow("cannot decode silences/s1: author");
+});
+
+const FIRING = event({ level: CRITICAL });
+const KEY = JSON.stringify([FIRING.topic, "pager", FIRING.id]);
+const timerAt = (lastSentAt, fields = {}) => ({
+  [KEY]: alertSteps.encode({
+    event: { ...FIRING, fields },
+    handler: "pager",
+    lastSentLevel: CRITICAL,
+    since: 1,
+    lastSentAt,
+  }),
+});
+
+function recordIn(store) {
+  const log = new HandlerLog(FIRING.topic, "pager");
+  loadLog(store, () => log);
+  return log.records.get(FIRING.id);
+}
+
+test("an escalation keeps the fractional time of its last page", async () => {
+  const record = await upgrade({ alert_steps: timerAt(1799031642123.4563) }, recordIn);
+  expect(record.sent.atMs).toBe(1799031642123);
+});
+
+test("a value that looks like a fractional time is unchanged", async () => {
+  const rows = timerAt(1, { bytes: 1799031642123.5 });
+  expect(rows[KEY]).toContain("1799031642123.5");
+  const found = await upgrade({ alert_steps: rows }, textsOf("alert_steps"));
+  expect(found).toEqual(Object.entries(rows));
+});
+
+function logWith(more) {
+  const entry = encodeLogEntry({ decided: FIRING, sent: sentOf(WARNING, 5_000) });
+  return { [KEY]: JSON.stringify({ entry, ...more }) };
+}
+
+test.each([
+  ["is the time of the first page", 2_000, { roundMs: 0, firstMs: 2_000 }],
+  ["of a page that skipped its delay is kept", 0, { roundMs: 0, firstMs: 0 }],
+  ["of a page that was still queued is dropped", 6_000, undefined],
+])("`begun` %s, also after the record is written again", async (_, begun, page) => {
+  const read = async (store) => {
+    const [first, writes] = [recordIn(store), []];
+    putRecord(first, writes);
+    await store.commit(writes);
+    return [first.sent.page, recordIn(store).sent.page];
+  };
+  expect(await upgrade({ notification_log: logWith({ begun }) }, read)).toEqual([page, page]);
+});
+
+test.each([
+  [5_000, { level: WARNING, atMs: 5_000 }],
+  [7_000, { level: CRITICAL, atMs: 7_000 }],
+])("a timer that was last sent at %d replaces only an older log entry", async (atMs, sent) => {
+  const tables = { notification_log: logWith({ ackBy: "anna" }), alert_steps: timerAt(atMs) };
+  expect(await upgrade(tables, recordIn)).toMatchObject({ sent, ackBy: "anna" });
+});
+
+test("a damaged log row is left for the server to set aside", async () => {
+  const found = await upgrade({ notification_log: { [KEY]: "{" } }, textsOf(notificationLog.name));
+  expect(found).toEqual([[KEY, "{"]]);
+});
