@@ -284,6 +284,16 @@ export const endpoints = {
     errors: [400],
     statuses: { 409: "A definition has a different owner, such as another team." },
   },
+  "POST /definitions/redacted-plan": {
+    id: "planRedactedDefinitions",
+    access: "read",
+    summary:
+      "Compares the definitions in the request with those on the server, for users who may only read. Secrets are redacted on both sides, so a changed secret is not reported.",
+    body: DesiredState,
+    response: Plan,
+    errors: [400],
+    statuses: { 409: "A definition has a different owner, such as another team." },
+  },
   "POST /definitions/apply": {
     id: "applyDefinitions",
     access: "team",

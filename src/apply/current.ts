@@ -1,6 +1,7 @@
 /** Reads this server's definitions in the form that the planner compares. */
 
 import type { Definition } from "#definitions/definition.ts";
+import type { JsonRecord } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS, type Kind } from "#definitions/kinds/registry.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { TimeSlice } from "#lib/yield.ts";
@@ -10,6 +11,9 @@ import { STORES } from "./stores/registry.ts";
 
 /** The keys to read of a kind. A silence is selected by its ID. */
 export type Selection = (kind: Kind) => Keys;
+
+/** Returns a stored row as the caller may see it, or `undefined` to leave it out. */
+export type RowView = (kind: Kind, row: JsonRecord) => JsonRecord | undefined;
 
 /** Selects exactly these definitions. */
 export function selectionOf(
@@ -28,6 +32,7 @@ const recentTasks = new WeakMap<DefinitionServices, WeakRef<Map<string, Definiti
 export async function readCurrent(
   services: DefinitionServices,
   select: Selection,
+  view?: RowView,
 ): Promise<readonly Definition[]> {
   const nowMs = services.clock.now().ms;
   const slice = new TimeSlice(services.clock);
@@ -39,7 +44,8 @@ export async function readCurrent(
     return definition && { ...definition, team: services.owners.teamOf(definition) };
   };
   for (const kind of KINDS) {
-    for (const row of STORES[kind].rows(select(kind), services)) {
+    for (const stored of STORES[kind].rows(select(kind), services)) {
+      const row = stored && view ? view(kind, { ...stored }) : stored;
       const key = kind === "task" && row ? encodeJson(row) : "";
       const definition = tasks.get(key) ?? (row && definitionOf(kind, row));
       if (definition !== undefined) found.push(definition);

@@ -52,20 +52,10 @@ export function planOptionsOf({
   };
 }
 
-/** Returns the changes in execution order: dependencies first, deletions last. */
-export function makePlan(
-  desired: readonly DesiredDefinition[],
-  actual: readonly Definition[],
-  options: PlanOptions,
-): readonly Change[] {
-  const planning = planInSteps(desired, actual, options);
-  for (;;) {
-    const step = planning.next();
-    if (step.done === true) return step.value;
-  }
-}
-
-/** Like `makePlan`, and yields after each definition, so that a server stays responsive. */
+/**
+ * Returns the changes in execution order: dependencies first, deletions last. Yields after each
+ * definition, so that a server stays responsive.
+ */
 export function* planInSteps(
   desired: readonly DesiredDefinition[],
   actual: readonly Definition[],

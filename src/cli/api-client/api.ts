@@ -72,7 +72,11 @@ const TLS_PROBE_TIMEOUT_MS = 2_000;
 const PREFIX_PROBE_TIMEOUT_MS = 10_000;
 
 /** These requests take as long as their directory needs, and an apply also waits for earlier ones. */
-const UNTIMED: readonly EndpointKey[] = ["POST /definitions/plan", "POST /definitions/apply"];
+const UNTIMED: readonly EndpointKey[] = [
+  "POST /definitions/plan",
+  "POST /definitions/redacted-plan",
+  "POST /definitions/apply",
+];
 
 /** Guards against a server whose pagination never ends. */
 const PAGES_MAX = 100_000;

@@ -65,6 +65,7 @@ const READS_ONLY: ReadonlySet<EndpointKey> = new Set([
   "POST /alerts/silences/preview",
   "POST /definitions/check",
   "POST /definitions/plan",
+  "POST /definitions/redacted-plan",
 ]);
 
 /** One line per step, or JSON. */

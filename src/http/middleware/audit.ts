@@ -18,6 +18,7 @@ const READ_ONLY: ReadonlySet<string> = new Set([
   ...["vetScript", "formatScript", "adviseOnScript", "checkDefinitions", "planDefinitions"],
   ...["previewRota", "runBacktest", "createTestCase", "previewRouteEdit", "listScriptRecipients"],
   ...["previewSilence", "vetRuleFile", "previewSummary", "previewRuleForm", "previewAlertSource"],
+  "planRedactedDefinitions",
 ]);
 
 /** The properties of a request body that identify an object or an action, and hold no secrets. */

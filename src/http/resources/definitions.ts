@@ -28,6 +28,7 @@ import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
 import { authorizeChanges, authorizeTeam } from "#teams/access.ts";
+import { redactedPlan } from "#teams/redacted-plan.ts";
 import { visibleVersions } from "#teams/visible-versions.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
@@ -107,6 +108,17 @@ export const definitions = [
           }),
           ...(report.notified.length > 0 && { notified: report.notified }),
         };
+      }),
+    DESIRED_STATE,
+  ),
+  route(
+    "POST /definitions/redacted-plan",
+    (call, { transactions: { services } }) =>
+      withRequestMemos(async () => {
+        call.keepOpen();
+        const { changes, notes, warnings } = await redactedPlan(call.body, services);
+        const files = changes.flatMap(changedFiles);
+        return { changes: changes.map(plannedChange), files, warnings, notes };
       }),
     DESIRED_STATE,
   ),

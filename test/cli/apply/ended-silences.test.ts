@@ -27,7 +27,7 @@ test("an exported silence stays ended, which fails neither a strict apply nor a 
   const noted = { code: 0, out: "no differences\n", err };
   for (const command of ["apply", "apply -strict-all", "diff"])
     expect(await world.run(`${command} DIR`)).toEqual(noted);
-  // The CLI plans by itself for a read-only user.
+  // A read-only user gets the redacted plan.
   world.refusal = 403;
   expect(await world.run("diff DIR")).toEqual(noted);
   expect(comments(world)).toEqual([]);

@@ -109,6 +109,7 @@ test("only reads and data are exempt", () => {
     "POST /check-ins/:job/start",
     "POST /definitions/check",
     "POST /definitions/plan",
+    "POST /definitions/redacted-plan",
     "POST /integration/:key/enqueue",
     "POST /rotas/preview",
     "POST /rule-files/summary",
