@@ -1,7 +1,7 @@
 /** Asks the other members about this member's gaps, and fetches what one of them knows better. */
 
 import type { MemberId } from "#cluster/ports.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import type { Check } from "./calls/check-tasks.ts";
 import {
   CATCH_UP_WAIT_MS_MAX,
@@ -115,13 +115,11 @@ export class GapRepair {
     const { clock, syncTopics } = this.#deps;
     const members = new Set(findings.flatMap(({ ahead }) => ahead[0]?.member ?? []));
     if (members.size === 0) return;
-    const late = Promise.withResolvers<void>();
-    const cancel = clock.after(RESPONSE_WAIT_MS, late.resolve);
-    await Promise.race([
+    await within(
+      clock,
+      RESPONSE_WAIT_MS,
       Promise.all(members.values().take(COMPARED_PEERS_MAX).map(syncTopics)),
-      late.promise,
-    ]);
-    cancel();
+    );
   }
 
   #statusOf({ replica, ahead }: Finding): Replica["status"] {

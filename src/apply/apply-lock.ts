@@ -8,7 +8,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { Membership, MemberView } from "#cluster/ports.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import { failed } from "#lib/request-error.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { APPLY_CLAIM_MS, APPLY_LOCK_POLL_MS, APPLY_LOCK_WAIT_MS } from "./limits.ts";
@@ -81,7 +81,7 @@ export class ApplyLock {
     for (let member = rival(); member !== undefined; member = rival()) {
       if (this.#isClosed || clock.monoMs() > deadline)
         throw failed(`another apply is running on ${member.apiAddress}, so nothing was changed`);
-      await new Promise<void>((resolve) => void clock.after(APPLY_LOCK_POLL_MS, resolve));
+      await sleep(clock, APPLY_LOCK_POLL_MS);
     }
   }
 }

@@ -6,6 +6,7 @@
  */
 
 import type { MqttClient as Connection, IClientOptions } from "mqtt";
+import { abortable } from "#lib/abortable.ts";
 import type { Clock } from "#lib/clock.ts";
 import {
   networkErrorText,
@@ -14,7 +15,7 @@ import {
   retryableError,
   SendError,
 } from "./send-error.ts";
-import { abortable, SharedConnection } from "./shared-connection.ts";
+import { SharedConnection } from "./shared-connection.ts";
 import { readTlsFiles, type TlsFiles } from "./tls-files.ts";
 
 export interface MqttSettings {

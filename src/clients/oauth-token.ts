@@ -3,7 +3,7 @@
  * shortly before they expire.
  */
 
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { httpRequest, truncatedText } from "./http.ts";
 import { networkErrorText, permanentError, retryableError, SendError } from "./send-error.ts";
@@ -105,10 +105,11 @@ export class OauthToken {
       this.#renewal = undefined;
     });
     const renewal = this.#renewal;
-    const { promise: late, resolve } = Promise.withResolvers<undefined>();
-    const cancel = this.#clock.after(SESSION_WAIT_MS, () => resolve(undefined));
-    const renewed = await Promise.race([renewal.catch(() => undefined), late]);
-    cancel();
+    const renewed = await within(
+      this.#clock,
+      SESSION_WAIT_MS,
+      renewal.catch(() => undefined),
+    );
     return renewed ?? this.#cachedWithin(1, EXPIRY_ERROR_MS) ?? renewal;
   }
 

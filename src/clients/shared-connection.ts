@@ -6,6 +6,7 @@
  * it. Retries are left to the callers.
  */
 
+import { abortable } from "#lib/abortable.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { retryableError } from "./send-error.ts";
 
@@ -116,20 +117,5 @@ export class SharedConnection<C> {
     } catch {
       // The connection is discarded either way.
     }
-  }
-}
-
-/** Races a promise against an abort signal. */
-export async function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  // Prevent an unhandled rejection if the promise rejects after the abort.
-  promise.catch(() => {});
-  signal.throwIfAborted();
-  const { promise: aborted, reject } = Promise.withResolvers<never>();
-  const abort = (): void => reject(signal.reason);
-  signal.addEventListener("abort", abort, { once: true });
-  try {
-    return await Promise.race([promise, aborted]);
-  } finally {
-    signal.removeEventListener("abort", abort);
   }
 }

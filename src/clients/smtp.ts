@@ -9,6 +9,7 @@
 
 import type { ConnectionOptions } from "node:tls";
 import type SMTPConnection from "nodemailer/lib/smtp-connection";
+import { abortable } from "#lib/abortable.ts";
 import type { Clock } from "#lib/clock.ts";
 import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
 import { httpRequest } from "./http.ts";
@@ -26,7 +27,7 @@ import {
   SendError,
   textOf,
 } from "./send-error.ts";
-import { abortable, SharedConnection } from "./shared-connection.ts";
+import { SharedConnection } from "./shared-connection.ts";
 import { negotiateLogin, type SaslSettings, tokenLogin } from "./smtp-login.ts";
 import { type MailContent, type MimePart, structureOf } from "./smtp-structure.ts";
 

@@ -4,6 +4,7 @@
  */
 
 import { lookup } from "node:dns/promises";
+import { abortable } from "#lib/abortable.ts";
 import { errorMessage } from "#lib/errors.ts";
 import {
   networkErrorText,
@@ -12,7 +13,6 @@ import {
   SendError,
   textOf,
 } from "./send-error.ts";
-import { abortable } from "./shared-connection.ts";
 
 export interface TrapTarget {
   readonly host: string;

@@ -5,7 +5,7 @@
  * cluster ports, because a guess such as the wildcard address would expose them.
  */
 
-import type { Cancel, Clock } from "#lib/clock.ts";
+import { type Cancel, type Clock, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { NAME_LOG_MS, NAME_RETRY_MS, NAME_WAIT_MS, UNUSED_NAME_RETRY_MS } from "./limits.ts";
@@ -38,11 +38,8 @@ export class OwnNames {
   /** Sets `problem` if a name does not resolve, or if the name server takes too long. */
   async resolveAtStart(): Promise<void> {
     const left = new Set(this.#deps.hosts);
-    const timeout = Promise.withResolvers<void>();
-    const cancel = this.#deps.clock.after(NAME_WAIT_MS, timeout.resolve);
     this.#lookup = this.#lookUp(left);
-    await Promise.race([this.#lookup, timeout.promise]);
-    cancel();
+    await within(this.#deps.clock, NAME_WAIT_MS, this.#lookup);
     if (left.size > 0) this.#report(unresolvedError(left));
   }
 

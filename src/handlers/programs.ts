@@ -1,7 +1,7 @@
 /** Tracks the programs that handlers start. They may outlive an attempt, but not the daemon. */
 
 import type { Subprocess } from "bun";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 
 /** At shutdown, programs get SIGTERM after this long, and SIGKILL after as long again. */
 export const PROGRAM_GRACE_MS = 3_000;
@@ -27,10 +27,7 @@ function killProcessGroup(leader: number, signal: NodeJS.Signals): void {
 export async function endPrograms(clock: Clock): Promise<void> {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     if (running.size === 0) return;
-    const timeout = Promise.withResolvers<void>();
-    const cancel = clock.after(PROGRAM_GRACE_MS, timeout.resolve);
-    await Promise.race([Promise.all([...running].map(({ exited }) => exited)), timeout.promise]);
-    cancel();
+    await within(clock, PROGRAM_GRACE_MS, Promise.all([...running].map(({ exited }) => exited)));
     for (const { pid } of running) killProcessGroup(pid, signal);
   }
   await Promise.all([...running].map(({ exited }) => exited));

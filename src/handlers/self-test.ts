@@ -13,7 +13,7 @@ import { HANDLER_DISABLED, optionProblem } from "#alert/handlers/handler-kinds.t
 import { CRITICAL, INFO, type Level, levelName, OK, WARNING } from "#alert/level.ts";
 import { propertiesOf } from "#alert/options/option-schema.ts";
 import { decodeOptions } from "#alert/options/options.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseTime, type Time } from "#lib/time.ts";
 import type { FieldValue } from "#model/shape.ts";
@@ -254,17 +254,14 @@ export async function withTestTimeout(
   run: (signal: AbortSignal) => Promise<string | undefined>,
 ): Promise<string | undefined> {
   const abort = new AbortController();
-  const { promise, resolve } = Promise.withResolvers<string>();
-  const cancel = clock.after(SERVICE_TEST_MS_MAX, () => {
-    const message = `no answer within ${SERVICE_TEST_MS_MAX / 1000}s`;
-    resolve(message);
-    abort.abort(new Error(message));
-  });
   try {
-    return await Promise.race([run(abort.signal), promise]);
+    const ended = run(abort.signal).then((error) => ({ error }));
+    const result = await within(clock, SERVICE_TEST_MS_MAX, ended);
+    if (result !== undefined) return result.error;
+    const message = `no answer within ${SERVICE_TEST_MS_MAX / 1000}s`;
+    abort.abort(new Error(message));
+    return message;
   } catch (error) {
     return errorMessage(error);
-  } finally {
-    cancel();
   }
 }

@@ -7,7 +7,7 @@
  */
 
 import type { WriteOutcome } from "#engine/ports.ts";
-import type { Cancel, Clock } from "#lib/clock.ts";
+import { type Cancel, type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { OVERLOAD_PAUSE_MS } from "./limits.ts";
@@ -142,7 +142,7 @@ export class Batches<T> {
         }
         return true;
       case "overloaded":
-        await new Promise<void>((resolve) => void clock.after(OVERLOAD_PAUSE_MS, resolve));
+        await sleep(clock, OVERLOAD_PAUSE_MS);
         return false;
       case "malformed":
         this.#refused(items.length, outcome.errors[0]);

@@ -87,6 +87,39 @@ export function everyFrom(
   return () => cancel();
 }
 
+/** Resolves after `ms`, or as soon as the signal is aborted. */
+export function sleep(
+  clock: Pick<Clock, "after">,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  if (signal?.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const end = (): void => {
+      cancel();
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const cancel = clock.after(ms, end);
+    signal?.addEventListener("abort", end);
+  });
+}
+
+/** Settles like `work`, or resolves to `undefined` after `ms`. The work itself is not stopped. */
+export async function within<T>(
+  clock: Pick<Clock, "after">,
+  ms: number,
+  work: Promise<T>,
+): Promise<T | undefined> {
+  const late = Promise.withResolvers<undefined>();
+  const cancel = clock.after(ms, () => late.resolve(undefined));
+  try {
+    return await Promise.race([work, late.promise]);
+  } finally {
+    cancel();
+  }
+}
+
 interface Entry {
   readonly at: number;
   readonly order: number;

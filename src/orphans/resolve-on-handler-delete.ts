@@ -8,7 +8,7 @@
 import type { AlertTimeline, TimelineOutcome } from "#alert/history/timeline.ts";
 import { INFO } from "#alert/level.ts";
 import type { TopicReads } from "#alert/ports.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import type { HandlerDefinitions, HandlerEdit } from "#topics/ports.ts";
 import { DELETED_POLL_MS, HANDLER_DELETE_WAIT_MS } from "./limits.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
@@ -91,6 +91,6 @@ async function awaitDelivery(topic: string, { clock, reads }: ResolveOnDeleteDep
   while (clock.monoMs() < end) {
     const owners = await reads.owners(topic);
     if (owners.every(({ duties }) => (duties?.pending ?? 0) === 0)) return;
-    await new Promise<void>((resolve) => void clock.after(DELETED_POLL_MS, resolve));
+    await sleep(clock, DELETED_POLL_MS);
   }
 }

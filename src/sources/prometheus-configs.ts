@@ -4,7 +4,7 @@ import { PROM_LABELS_CACHE_MS } from "#clients/prometheus/limits.ts";
 import type { AlertingConfig } from "#clients/prometheus/prometheus.ts";
 import type { PrometheusConfig } from "#config/sections/prometheus.ts";
 import type { Retryable } from "#engine/io-ports.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { PROM_CHECK_MS } from "./limits.ts";
 
@@ -45,10 +45,11 @@ export class PrometheusConfigs {
 
   /** Like `load`, but returns what is known if the server fails or is slow. */
   async tryLoad(element: PrometheusConfig): Promise<AlertingConfig> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel = this.#deps.clock.after(PROM_CHECK_MS, resolve);
-    await Promise.race([promise, this.load(element).catch(() => undefined)]);
-    cancel();
+    await within(
+      this.#deps.clock,
+      PROM_CHECK_MS,
+      this.load(element).catch(() => undefined),
+    );
     return this.known(element);
   }
 

@@ -5,7 +5,7 @@
  * instead of queued, so the client knows immediately.
  */
 
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { failed } from "#lib/request-error.ts";
@@ -71,7 +71,6 @@ export async function untilStored(
     signal,
   }: { readonly clock: Clock; readonly log: Log; readonly signal: AbortSignal },
 ): Promise<void> {
-  const stopped = aborted(signal).catch(() => {});
   for (let isFirst = true; isFirst || !signal.aborted; isFirst = false) {
     try {
       await store();
@@ -80,18 +79,6 @@ export async function untilStored(
       if (isFirst)
         log.error("failed to store the final status, retrying", { err: errorMessage(error) });
     }
-    const pause = Promise.withResolvers<void>();
-    const cancel = clock.after(END_RETRY_MS, pause.resolve);
-    await Promise.race([pause.promise, stopped]);
-    cancel();
+    await sleep(clock, END_RETRY_MS, signal);
   }
-}
-
-/** Rejects with the signal's reason when it is aborted; never resolves. */
-export function aborted(signal: AbortSignal): Promise<never> {
-  const { promise, reject } = Promise.withResolvers<never>();
-  promise.catch(() => {});
-  if (signal.aborted) reject(signal.reason);
-  else signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-  return promise;
 }

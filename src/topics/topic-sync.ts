@@ -18,7 +18,7 @@ import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
-import type { Cancel, Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
@@ -126,10 +126,7 @@ export class TopicSync {
       .map(({ id }) => ({ id, place: random.float() }))
       .sort((a, b) => a.place - b.place)
       .slice(0, REFRESH_MEMBERS_MAX);
-    const { promise: late, resolve } = Promise.withResolvers<void>();
-    const cancel: Cancel = clock.after(READ_TIMEOUT_MS, resolve);
-    await Promise.race([late, Promise.all(others.map(({ id }) => this.sync(id)))]);
-    cancel();
+    await within(clock, READ_TIMEOUT_MS, Promise.all(others.map(({ id }) => this.sync(id))));
     this.#refreshedAt = clock.monoMs();
   }
 

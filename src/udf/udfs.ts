@@ -6,7 +6,7 @@
  */
 
 import type { OpenUdf, UdfInfo, UdfReceiver, UdfSource, UdfSpec } from "#engine/io-ports.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Address } from "./channel.ts";
@@ -101,7 +101,7 @@ export class Udfs implements UdfSource {
         const { socket } = this.#settings(name);
         if (socket === "" || !isAbsent(error) || clock.monoMs() >= untilMs) throw error;
         if (isFirst) log.warn("waiting for the socket of a UDF", { udf: name, socket });
-        await new Promise<void>((resolve) => void clock.after(SOCKET_RETRY_MS, resolve));
+        await sleep(clock, SOCKET_RETRY_MS);
       }
     }
   }

@@ -1,7 +1,7 @@
 /** The virtual clock and the periodic timer built on any clock. */
 
 import { describe, expect, test } from "bun:test";
-import { every, VirtualClock } from "#lib/clock.ts";
+import { every, sleep, VirtualClock, within } from "#lib/clock.ts";
 import { SeededRandom } from "#lib/random.ts";
 
 describe("VirtualClock", () => {
@@ -66,4 +66,40 @@ test("cancelling a timer that fired does not lose another one", () => {
   cancel();
   clock.advance(1);
   expect(fired).toEqual(["first", "second"]);
+});
+
+describe("sleep", () => {
+  test("ends when its time has passed", async () => {
+    const clock = new VirtualClock();
+    const slept = sleep(clock, 10);
+    clock.advance(9);
+    expect(Bun.peek.status(slept)).toBe("pending");
+    clock.advance(1);
+    expect(Bun.peek.status(slept)).toBe("fulfilled");
+  });
+
+  test("ends at once if the signal is or becomes aborted, and leaves no timer", () => {
+    const [clock, stop] = [new VirtualClock(), new AbortController()];
+    const before = sleep(clock, 10, stop.signal);
+    stop.abort();
+    const after = sleep(clock, 10, stop.signal);
+    expect([before, after].map(Bun.peek.status)).toEqual(["fulfilled", "fulfilled"]);
+    expect(clock.nextTimerMs).toBe(Infinity);
+  });
+});
+
+describe("within", () => {
+  test("settles like work that ends in time, and leaves no timer", async () => {
+    const clock = new VirtualClock();
+    expect(await within(clock, 10, Promise.resolve("done"))).toBe("done");
+    await expect(within(clock, 10, Promise.reject(new Error("failed")))).rejects.toThrow("failed");
+    expect(clock.nextTimerMs).toBe(Infinity);
+  });
+
+  test("gives undefined for work that is late", async () => {
+    const clock = new VirtualClock();
+    const result = within(clock, 10, new Promise(() => {}));
+    clock.advance(10);
+    expect(await result).toBeUndefined();
+  });
 });

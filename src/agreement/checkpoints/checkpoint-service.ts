@@ -12,7 +12,7 @@ import type {
   CheckpointTest,
   PartitionCheckpoints,
 } from "#engine/kafka/ports.ts";
-import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { type Cancel, type Clock, every, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -207,9 +207,6 @@ export class CheckpointService implements Checkpoints {
 
   /** Waits for the time, or until the ownership ends. */
   async #wait(ms: number, { closed }: Ownership): Promise<void> {
-    const { promise: late, resolve } = Promise.withResolvers<void>();
-    const cancel = this.#deps.clock.after(ms, resolve);
-    await Promise.race([closed.promise, late]);
-    cancel();
+    await within(this.#deps.clock, ms, closed.promise);
   }
 }

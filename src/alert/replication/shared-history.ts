@@ -13,7 +13,7 @@ import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { askMembers } from "#cluster/rpc/ask-members.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
-import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { type Cancel, type Clock, every, within } from "#lib/clock.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
 import type { Action } from "../history/action.ts";
 import type { AlertHistory } from "../history/alert-history.ts";
@@ -218,10 +218,7 @@ export class SharedHistory implements ActionLog {
   /** A slow member, or a long history after a join, does not hold up a read. */
   async #catchUp(): Promise<void> {
     if (this.#others().length === 0) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel = this.#deps.clock.after(READ_TIMEOUT_MS, resolve);
-    await Promise.race([this.#pullAll(), promise]);
-    cancel();
+    await within(this.#deps.clock, READ_TIMEOUT_MS, this.#pullAll());
   }
 
   async #flushAndAnnounce(): Promise<void> {

@@ -11,7 +11,7 @@
  */
 
 import type { WriteObserver } from "#engine/io-ports.ts";
-import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { type Cancel, type Clock, every, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -300,16 +300,7 @@ export class WriteBuffer {
 
   #pause(waitMs: number): Promise<void> {
     const { clock, random } = this.#options;
-    const { signal } = this.#stop;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel = clock.after(waitMs * (0.5 + random.float()), resolve);
-    const abort = (): void => {
-      cancel();
-      resolve();
-    };
-    if (signal.aborted) abort();
-    signal.addEventListener("abort", abort, { once: true });
-    return promise.finally(() => signal.removeEventListener("abort", abort));
+    return sleep(clock, waitMs * (0.5 + random.float()), this.#stop.signal);
   }
 }
 

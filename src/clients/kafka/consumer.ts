@@ -8,7 +8,7 @@
  */
 
 import type { Cluster, Consumer, EachBatchPayload, Kafka, PartitionAssigner } from "kafkajs";
-import type { Cancel, Clock } from "#lib/clock.ts";
+import { type Cancel, type Clock, within } from "#lib/clock.ts";
 import { KAFKA_FETCH_BYTES, KAFKA_PARTITION_FETCH_BYTES } from "../limits.ts";
 import { EndOffsets } from "./end-offsets.ts";
 import { kafkaErrorText } from "./error-hints.ts";
@@ -182,10 +182,11 @@ export class KafkaConsumer implements GroupConsumer {
   }
 
   async #within(timeoutMs: number, work: Promise<void>): Promise<void> {
-    const { promise: late, resolve } = Promise.withResolvers<void>();
-    const cancel = this.#options.clock.after(timeoutMs, resolve);
-    await Promise.race([work.catch(() => {}), late]);
-    cancel();
+    await within(
+      this.#options.clock,
+      timeoutMs,
+      work.catch(() => {}),
+    );
   }
 
   async #run(kafka: Kafka): Promise<void> {

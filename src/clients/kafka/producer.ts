@@ -5,9 +5,10 @@
  */
 
 import type { Producer } from "kafkajs";
-import type { Clock } from "#lib/clock.ts";
+import { abortable } from "#lib/abortable.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import { permanentError, retryableError, SendError, textOf } from "../send-error.ts";
-import { abortable, SharedConnection } from "../shared-connection.ts";
+import { SharedConnection } from "../shared-connection.ts";
 import { kafkaErrorText, rootCause } from "./error-hints.ts";
 import { type KafkaCluster, kafkaOptions } from "./options.ts";
 import { type PartitionAlgorithm, PartitionSpread, partitionOf } from "./partition.ts";
@@ -76,14 +77,11 @@ export class KafkaClient {
   }
 
   #disconnect(producer: Producer): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#clock.after(DISCONNECT_TIMEOUT_MS, resolve);
-      const left = (): void => {
-        cancel();
-        resolve();
-      };
-      producer.disconnect().then(left, left);
-    });
+    return within(
+      this.#clock,
+      DISCONNECT_TIMEOUT_MS,
+      producer.disconnect().catch(() => {}),
+    );
   }
 
   #partitioner() {

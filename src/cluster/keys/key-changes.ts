@@ -6,7 +6,7 @@
  * member that is not down has it on disk. Members that are down catch up when they return.
  */
 
-import type { Cancel, Clock } from "#lib/clock.ts";
+import { type Cancel, type Clock, sleep, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { type Random, shuffle } from "#lib/random.ts";
@@ -111,10 +111,7 @@ export class KeyChanges {
 
   /** Completes pending work, such as the rotation after a removal. False after `waitMs`. */
   async finish(waitMs: number): Promise<boolean> {
-    const late = Promise.withResolvers<void>();
-    const cancel = this.#deps.clock.after(waitMs, late.resolve);
-    await Promise.race([this.#drive(), late.promise]);
-    cancel();
+    await within(this.#deps.clock, waitMs, this.#drive());
     return !this.#hasWork();
   }
 
@@ -180,7 +177,7 @@ export class KeyChanges {
         const err = errorMessage(error);
         if (err !== this.#obstacle) this.#deps.log.warn("cluster key change is waiting", { err });
         this.#obstacle = err;
-        await this.#sleep(KEY_RETRY_MS);
+        await sleep(this.#deps.clock, KEY_RETRY_MS);
       }
     }
   }
@@ -200,7 +197,7 @@ export class KeyChanges {
     const next = advance(state);
     if (next.stage !== "done") return replace(next);
     // Traffic that was sent before the last stage may still be in flight.
-    await this.#sleep(KEY_GRACE_MS);
+    await sleep(this.#deps.clock, KEY_GRACE_MS);
     await replace(next);
     // A member that misses this takes over, and finds the change complete.
     await this.#spread(next).catch(() => {});
@@ -248,9 +245,5 @@ export class KeyChanges {
   #others(): Entry[] {
     const { swim } = this.#deps;
     return [...swim.entries()].filter(({ id, rank }) => id !== swim.id && rank !== REMOVED);
-  }
-
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#deps.clock.after(ms, resolve));
   }
 }

@@ -1,6 +1,6 @@
 /** Notifies services of section changes. If one rejects a change, all get the old value back. */
 
-import type { Cancel, Clock } from "#lib/clock.ts";
+import { type Cancel, type Clock, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { LISTENER_MS_MAX } from "../limits.ts";
@@ -61,21 +61,14 @@ export class SectionListeners {
 
   /** Resolves to the error message if the listener rejects the value or times out. */
   async #notify(listener: SectionListener<never>, value: unknown): Promise<string | undefined> {
-    let cancel: Cancel = () => {};
-    const timeout = new Promise<string>((resolve) => {
-      const seconds = LISTENER_MS_MAX / 1000;
-      cancel = this.#clock.after(LISTENER_MS_MAX, () =>
-        resolve(`timeout: the service did not accept the configuration within ${seconds}s`),
-      );
-    });
     try {
       // The cast is safe, because the listener was registered with this section's type.
       const accepted = Promise.resolve((listener as SectionListener<unknown>)(value));
-      return await Promise.race([accepted.then(() => undefined), timeout]);
+      const isAccepted = accepted.then(() => true);
+      if (await within(this.#clock, LISTENER_MS_MAX, isAccepted)) return undefined;
+      return `timeout: the service did not accept the configuration within ${LISTENER_MS_MAX / 1000}s`;
     } catch (error) {
       return errorMessage(error);
-    } finally {
-      cancel();
     }
   }
 }

@@ -9,6 +9,7 @@ import type { MajorityClock } from "#cluster/majority-clock.ts";
 import type { ClusterView, MemberView, Rpc } from "#cluster/ports.ts";
 import { callAddress } from "#cluster/rpc/typed-calls.ts";
 import { memberFacts } from "#health/calls/member-facts.ts";
+import { within } from "#lib/clock.ts";
 
 /** It uses one-off connections, because this member cannot serve calls yet. Never rejects. */
 export async function readStartupClocks(
@@ -25,8 +26,5 @@ export async function readStartupClocks(
     const facts = await callAddress(rpc, memberFacts, rpcAddress, options);
     if (facts.id === id) clock.record(id, readClock(clock.system, facts.wallMs, startMs));
   };
-  const timeout = Promise.withResolvers<void>();
-  const cancel = clock.after(STARTUP_CLOCK_WAIT_MS, timeout.resolve);
-  await Promise.race([Promise.allSettled(peers.map(read)), timeout.promise]);
-  cancel();
+  await within(clock, STARTUP_CLOCK_WAIT_MS, Promise.allSettled(peers.map(read)));
 }

@@ -9,7 +9,7 @@
 
 import { closeSync, mkdirSync, openSync, write, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Cancel, Clock } from "#lib/clock.ts";
+import { type Cancel, type Clock, within } from "#lib/clock.ts";
 import { AUDIT_SERVICE, type Log, type LogEntry, type LogLevel, logTo } from "#lib/log.ts";
 import {
   LOG_BUFFER_BYTES_MAX,
@@ -136,9 +136,7 @@ export class LogWriter {
     if (this.#writing !== undefined) {
       const idle = Promise.withResolvers<void>();
       this.#whenIdle = idle.resolve;
-      const cancel = this.#clock.after(LOG_CLOSE_MS, idle.resolve);
-      await idle.promise;
-      cancel();
+      await within(this.#clock, LOG_CLOSE_MS, idle.promise);
     }
     this.flush();
     this.#sessions.clear();

@@ -7,7 +7,7 @@
 import { heapStats } from "bun:jsc";
 import type { CpuProfile } from "#http/profile/cpu-profile.ts";
 import { CPU_INTERVAL_US, type Profiler } from "#http/services.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 
 export function processProfiler(clock: Clock): Profiler {
   let isRunning = false;
@@ -16,7 +16,7 @@ export function processProfiler(clock: Clock): Profiler {
       if (isRunning) return undefined;
       isRunning = true;
       try {
-        return await sampled(() => elapsed(clock, durationMs, signal));
+        return await sampled(() => sleep(clock, durationMs, signal));
       } finally {
         isRunning = false;
       }
@@ -45,17 +45,4 @@ async function sampled(whileRunning: () => Promise<void>): Promise<CpuProfile> {
   } finally {
     session.disconnect();
   }
-}
-
-/** Resolves after the duration, or when the signal is aborted. */
-function elapsed(clock: Clock, durationMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((done) => {
-    const cancel = clock.after(durationMs, done);
-    const abort = (): void => {
-      cancel();
-      done();
-    };
-    if (signal.aborted) abort();
-    else signal.addEventListener("abort", abort, { once: true });
-  });
 }

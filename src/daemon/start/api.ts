@@ -18,6 +18,7 @@ import type { ServerTls } from "#http/tls.ts";
 import { serverTls } from "#http/tls.ts";
 import { IncidentCache } from "#incidents/incident-cache.ts";
 import { binding } from "#lib/bind-error.ts";
+import { sleep } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import { keepReloading } from "#lib/reloading.ts";
 import type { Statistic } from "#lib/statistic.ts";
@@ -78,10 +79,7 @@ export async function openApi(
     listen(createApp(services), { ...address, ...(tls === undefined ? {} : { tls }) }),
   );
   closers.push(() =>
-    listening.close(
-      milliseconds(config.http["shutdown-timeout"]),
-      (ms) => new Promise((done) => void run.clock.after(ms, done)),
-    ),
+    listening.close(milliseconds(config.http["shutdown-timeout"]), (ms) => sleep(run.clock, ms)),
   );
   const httpLog = log.with({ service: "http" });
   if (tls !== undefined) {

@@ -12,7 +12,7 @@ import type { Delivery, Handler } from "#alert/handlers/handler.ts";
 import type { DeliveryCounters } from "#alert/handlers/handler-report.ts";
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import type { Level } from "#alert/level.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { CONSECUTIVE_FAILURES, type DeliveryLimits } from "../limits.ts";
 import type { EndReason, Notification } from "../receivers/notification.ts";
@@ -227,13 +227,9 @@ export class HandlerQueue implements WatchedQueue {
   }
 
   #drained(): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#deps.clock.after(this.#deps.limits.drainMs, resolve);
-      this.#idle = () => {
-        cancel();
-        resolve();
-      };
-    });
+    const idle = Promise.withResolvers<void>();
+    this.#idle = idle.resolve;
+    return within(this.#deps.clock, this.#deps.limits.drainMs, idle.promise);
   }
 
   #drop(notification: Notification): void {

@@ -11,6 +11,7 @@
  * change and the next tick is far away, the period is read again.
  */
 
+import { sleep } from "#lib/clock.ts";
 import { isRetryable, type QueryReport } from "../batches/query-report.ts";
 import {
   GAP_CHECK_MS,
@@ -84,7 +85,7 @@ export class PresentPeriods {
       else {
         const longestMs = hasGaps ? GAP_CHECK_MS : SCHEDULE_WAIT_MS_MAX;
         const waitMs = Math.min(dueMs - nowMs, nextMs - nowMs, longestMs);
-        await new Promise<void>((resolve) => void context.after(waitMs, resolve));
+        await sleep(context, waitMs);
         if (cursor.nowMs - nowMs - waitMs > LATE_QUERY_MS) this.#resumedMs = cursor.nowMs;
       }
     }

@@ -1,5 +1,6 @@
 /** What the nodes of a task share in order to read missed and doubtful periods. */
 
+import { within } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { timeUseOf } from "#tick/node-traits.ts";
@@ -254,12 +255,13 @@ export class TaskCatchUp {
   async offerBaseline(query: string, queryMs: number): Promise<void> {
     const loaded = this.loadBaseline(query, { isUrgent: true }).catch(() => {});
     if (this.#slowBaselines.has(query)) return;
-    const { promise, resolve } = Promise.withResolvers<boolean>();
     const { clock } = this.#original.deps.services;
-    const cancel = clock.after(queryMs + BASELINE_WAIT_MS, () => resolve(true));
-    void loaded.then(() => resolve(false));
-    if (await promise) this.#slowBaselines.add(query);
-    cancel();
+    const isLoaded = await within(
+      clock,
+      queryMs + BASELINE_WAIT_MS,
+      loaded.then(() => true),
+    );
+    if (!isLoaded) this.#slowBaselines.add(query);
   }
 
   openCopy(query: string, found: PastEvents): TaskCopy {

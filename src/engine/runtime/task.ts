@@ -6,6 +6,7 @@
  * unions keep their buffers for the next start, because flushing them would produce false results.
  */
 
+import { within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { hash52 } from "#lib/hash.ts";
@@ -311,15 +312,12 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   }
 
   async #drains(first: Promise<unknown>): Promise<void> {
-    const late = Promise.withResolvers<void>();
-    const cancel = this.#deps.services.clock.after(DRAIN_MS_MAX, late.resolve);
     const all = async (): Promise<void> => {
       // Messages that one node flushes may give the next node more work to drain.
       let waiting: Promise<unknown> | undefined = first;
       for (; waiting !== undefined; waiting = this.pipeline.draining()) await waiting;
     };
-    await Promise.race([all(), late.promise]);
-    cancel();
+    await within(this.#deps.services.clock, DRAIN_MS_MAX, all());
   }
 
   /**

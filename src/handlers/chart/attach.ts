@@ -2,6 +2,7 @@
 
 import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
 import type { Outcome } from "#alert/handlers/outcome.ts";
+import { within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { CHART_WAIT_MS } from "../limits.ts";
 import type { ServiceRequest } from "../service-handler.ts";
@@ -59,9 +60,7 @@ export async function sendWithChart(
   send: (chart?: ChartImage) => Promise<Outcome>,
 ): Promise<Outcome> {
   if (charts === undefined) return send();
-  const late = Promise.withResolvers<undefined>();
-  const cancel = clock.after(CHART_WAIT_MS, () => late.resolve(undefined));
-  const chart = await Promise.race([imageOf(delivery), late.promise]).finally(cancel);
+  const chart = await within(clock, CHART_WAIT_MS, imageOf(delivery));
   const outcome = await send(chart);
   return chart !== undefined && outcome.kind === "rejected" ? send() : outcome;
 }

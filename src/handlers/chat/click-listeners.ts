@@ -4,6 +4,7 @@
  */
 
 import type { HandlerServices } from "#alert/handlers/handler.ts";
+import { sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { CLICKS_BACKOFF_MAX_MS, CLICKS_BACKOFF_MS } from "../limits.ts";
 import { type SectionReader, sectionElements } from "../options/section-reader.ts";
@@ -118,7 +119,7 @@ export class ClickListeners {
         CLICKS_BACKOFF_MAX_MS,
       );
       const leftMs = Math.max(0, startMs + backoffMs - services.clock.monoMs());
-      await new Promise<void>((resolve) => services.clock.after(leftMs, resolve));
+      await sleep(services.clock, leftMs);
     }
   }
 }

@@ -14,7 +14,7 @@ import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { callAddress, callPeer } from "#cluster/rpc/typed-calls.ts";
 import type { PathOutcome } from "#cluster/swim/io.ts";
 import { CHECK_PINGS } from "#cluster/swim/probing/path-checks.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { memberFacts } from "../calls/member-facts.ts";
 import type { ClockOffset, Fault, MemberFacts, MemberReport, PathCheck } from "./report.ts";
@@ -101,7 +101,7 @@ async function checkNames(clock: Clock, { id, ...member }: MemberView): Promise<
   const hosts = [...new Set(texts.map((text) => splitHostPort(text)?.host ?? text))];
   const found = await Promise.all(
     texts.map((text) =>
-      within(clock, resolveAddress(text)).then(
+      inTime(clock, resolveAddress(text)).then(
         (addresses) => ({ addresses: addresses.map(({ host }) => host), error: "" }),
         (error: unknown) => ({ addresses: [], error: errorMessage(error) }),
       ),
@@ -203,7 +203,7 @@ async function checkRpc(
   const base = { to: id, check: "rpc", address: rpcAddress } as const;
   try {
     const asked = callAddress(rpc, memberFacts, rpcAddress, { payload: null, timeoutMs: CHECK_MS });
-    const facts = await within(clock, asked);
+    const facts = await inTime(clock, asked);
     const ms = clock.monoMs() - start;
     const reading = readClock(clock, facts.wallMs, start);
     const check: PathCheck = { ...base, ms, ...identityFault(facts, id, ownFacts(id)) };
@@ -269,14 +269,8 @@ async function checkApi(
 }
 
 /** Rejects with a timeout `RpcError` if the promise does not settle within `CHECK_MS`. */
-async function within<T>(clock: Clock, promise: Promise<T>): Promise<T> {
-  const late = Promise.withResolvers<never>();
-  const cancel = clock.after(CHECK_MS, () =>
-    late.reject(new RpcError("timeout", `no answer within ${CHECK_MS / 1000}s`)),
-  );
-  try {
-    return await Promise.race([promise, late.promise]);
-  } finally {
-    cancel();
-  }
+async function inTime<T extends object>(clock: Clock, promise: Promise<T>): Promise<T> {
+  const result = await within(clock, CHECK_MS, promise);
+  if (result === undefined) throw new RpcError("timeout", `no answer within ${CHECK_MS / 1000}s`);
+  return result;
 }

@@ -14,7 +14,7 @@ import type { AssignedPartition } from "#clients/kafka/offsets.ts";
 import type { KafkaBatch, KafkaRecord } from "#clients/kafka/records.ts";
 import { keyOf, type TopicPartition } from "#clients/kafka/sticky-assigner.ts";
 import type { WriteDestination } from "#engine/ports.ts";
-import type { Cancel } from "#lib/clock.ts";
+import { type Cancel, sleep } from "#lib/clock.ts";
 import {
   KAFKA_COMMIT_MS,
   KAFKA_NEW_PARTITION_MS,
@@ -192,12 +192,8 @@ export class PartitionReader {
   async #awaitLease(held: OwnedPartition, batch: KafkaBatch): Promise<void> {
     while (!held.isLost && !held.hasLease()) {
       await batch.heartbeat();
-      if (!held.hasLease()) await this.#pause();
+      if (!held.hasLease()) await sleep(this.#options.clock, OVERLOAD_PAUSE_MS);
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => void this.#options.clock.after(OVERLOAD_PAUSE_MS, resolve));
   }
 
   /** Commits the offsets of all partitions that have advanced. */
@@ -248,7 +244,7 @@ export class PartitionReader {
         this.#reject(batch, run.length, run[0]?.offset, outcome.errors[0]);
         return;
       }
-      await this.#pause();
+      await sleep(this.#options.clock, OVERLOAD_PAUSE_MS);
       await batch.heartbeat();
     }
   }

@@ -11,7 +11,7 @@
 import { InfluxError } from "#clients/influx/influx-http.ts";
 import { type InfluxdbSection, influxClientOf, toMs } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
-import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import { type Cancel, type Clock, every, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
@@ -498,15 +498,4 @@ export class Subscriptions {
     const fields = { influxdb: link.section.name, err: errorMessage(error) };
     this.#options.log.error("failed to link subscriptions", fields);
   }
-}
-
-function sleep(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const cancel = clock.after(delayMs, resolve);
-  const abort = (): void => {
-    cancel();
-    resolve();
-  };
-  signal.addEventListener("abort", abort, { once: true });
-  return promise.finally(() => signal.removeEventListener("abort", abort));
 }

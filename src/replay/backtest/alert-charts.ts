@@ -8,7 +8,7 @@ import type { HistoryReads } from "#alert/history/ports.ts";
 import type { Chart, ChartSource } from "#alert/message/chart.ts";
 import type { BacktestBody, BacktestReport } from "#api/backtests.ts";
 import { withTimeout } from "#clients/http.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
@@ -130,7 +130,7 @@ export class AlertCharts implements ChartSource {
     const run: Run = {
       task: task.id,
       series: new Map(),
-      history: new Promise<void>((start) => clock.after(CHART_GATHER_MS, start))
+      history: sleep(clock, CHART_GATHER_MS)
         .then(() => {
           run.startedMs = clock.now().ms;
           return this.#backtest(task, [...run.series.values()]);

@@ -12,6 +12,7 @@ import { setsMissingData } from "#engine/alert-node/alert-options.ts";
 import type { RawQueries } from "#engine/io-ports.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task-input.ts";
+import { abortable } from "#lib/abortable.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -22,7 +23,6 @@ import { compareTime, parseTime, type Time } from "#lib/time.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Language, VarsJson } from "#tasks/ports.ts";
-import { aborted } from "#tasks/running-jobs.ts";
 import type { ScriptResult } from "#tick/environment.ts";
 import { recordBatches } from "../recordings/record-batches.ts";
 import type { RecordingService } from "../recordings/recording-service.ts";
@@ -182,7 +182,7 @@ export class BacktestService {
         wants,
         report,
       };
-      return await Promise.race([this.#deps.runInChildProcess(job, signal), aborted(signal)]);
+      return await abortable(this.#deps.runInChildProcess(job, signal), signal);
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
     } finally {

@@ -10,6 +10,7 @@
 import type { BatchSource, RawQueries } from "#engine/io-ports.ts";
 import type { ForkTarget } from "#engine/runtime/fork.ts";
 import { measurementsOf } from "#engine/runtime/task-input.ts";
+import { abortable } from "#lib/abortable.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -20,7 +21,7 @@ import { uuid4 } from "#lib/uuid.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import { checkId, isAllowedId } from "#tasks/ids.ts";
 import type { Language } from "#tasks/ports.ts";
-import { aborted, RunningJobs, untilStored } from "#tasks/running-jobs.ts";
+import { RunningJobs, untilStored } from "#tasks/running-jobs.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import { type Page, type StoredTask, stamp } from "#tasks/task-store.ts";
 import { RECORDINGS_RUNNING_MAX } from "./limits.ts";
@@ -270,7 +271,7 @@ export class RecordingService {
       },
     });
     try {
-      await Promise.race([stopped.promise, writer.failed, aborted(signal)]);
+      await abortable(Promise.race([stopped.promise, writer.failed]), signal);
     } finally {
       untap();
       await writer.end();

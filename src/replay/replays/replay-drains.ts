@@ -4,7 +4,7 @@
  */
 
 import { DRAIN_CHECK_MS } from "#alert/limits.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { REPLAY_RETRY_MS } from "../recordings/limits.ts";
@@ -65,7 +65,7 @@ export class ReplayDrains {
     while (sizeOf(backlog) > 0 && !this.#isClosed) {
       if (sizeOf(backlog) < least) [least, progressAt] = [sizeOf(backlog), clock.monoMs()];
       if (backlog.queued === 0 && clock.monoMs() - progressAt >= REPLAY_RETRY_MS) break;
-      await new Promise<void>((resolve) => clock.after(DRAIN_CHECK_MS, resolve));
+      await sleep(clock, DRAIN_CHECK_MS);
       backlog = drain.backlog();
     }
     const dropped = sizeOf(backlog);

@@ -4,7 +4,8 @@ import { expect, test } from "bun:test";
 import { deliveryLines } from "#cli/commands/doctor.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { DeliveryAudit } from "#delivery/ports.ts";
-import { auditWithin, overdueProblems } from "#health/doctor/delivery-audit.ts";
+import { overdueProblems } from "#health/doctor/delivery-audit.ts";
+import { within } from "#lib/clock.ts";
 
 const CLEAN: DeliveryAudit = { records: 7, overdue: 0, deferred: 0, retrying: 0 };
 
@@ -14,9 +15,9 @@ test("an audit that does not finish in time is left out", async () => {
     timers.add(run);
     return () => void timers.delete(run);
   };
-  expect(await auditWithin({ after }, 1, Promise.resolve(CLEAN))).toEqual(CLEAN);
+  expect(await within({ after }, 1, Promise.resolve(CLEAN))).toEqual(CLEAN);
   expect(timers.size).toBe(0);
-  const slow = auditWithin({ after }, 1, new Promise(() => {}));
+  const slow = within({ after }, 1, new Promise(() => {}));
   for (const run of timers) run();
   expect(await slow).toBeUndefined();
 });

@@ -1,5 +1,6 @@
 /** Pushes an edit to all live members and waits for their confirmation, with a timeout. */
 
+import { within } from "#lib/clock.ts";
 import type { MemberView } from "../../ports.ts";
 import { REPLICATE_WAIT_MS } from "../limits.ts";
 import type { DefinitionReplication } from "./definition-replication.ts";
@@ -27,13 +28,10 @@ export async function pushToLiveMembers<V>(
   for (const member of members) if (!live.includes(member)) replication.syncSoon(member.id);
   if (live.length === 0) return { live: 0, missing: [] };
   const missing = new Set(live);
-  const late = Promise.withResolvers<void>();
-  const cancel = clock.after(REPLICATE_WAIT_MS, late.resolve);
   const all = live.map(async (member) => {
     if (await replication.push(member.id, definitions, 1)) missing.delete(member);
     else replication.syncSoon(member.id);
   });
-  await Promise.race([Promise.all(all), late.promise]);
-  cancel();
+  await within(clock, REPLICATE_WAIT_MS, Promise.all(all));
   return { live: live.length, missing: [...missing] };
 }

@@ -6,6 +6,7 @@
  * timestamps, so the later edit wins, and an edit always wins over those that its author had seen.
  */
 
+import { within } from "#lib/clock.ts";
 import { HybridClock, millisOf } from "#lib/hybrid-clock.ts";
 import {
   type Fields,
@@ -107,11 +108,8 @@ export class RecordSet {
 
   async #pullFromAll(): Promise<boolean> {
     const pulls = this.#replication.others().map((member) => this.#replication.pull(member));
-    const late = Promise.withResolvers<readonly boolean[]>();
-    const cancel = this.#base.clock.after(REFRESH_WAIT_MS, () => late.resolve([false]));
-    const results = await Promise.race([Promise.all(pulls), late.promise]);
-    cancel();
-    return results.every(Boolean) || this.#replication.hasSynced;
+    const results = await within(this.#base.clock, REFRESH_WAIT_MS, Promise.all(pulls));
+    return results?.every(Boolean) || this.#replication.hasSynced;
   }
 
   /** The records of the open kinds that cannot be decoded. */
