@@ -11,7 +11,6 @@ import { isAway } from "#cluster/placement/task-placement.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { askMembers } from "#cluster/rpc/ask-members.ts";
-import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, every, within } from "#lib/clock.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
@@ -53,7 +52,7 @@ export interface SharedHistoryDeps {
 
 interface Peer {
   cursor: LogCursor & { readonly epoch: string };
-  /** The last pull has copied everything, or the member's release has nothing to pull. */
+  /** The last pull has copied everything. */
   isComplete: boolean;
   /** The periodic comparisons that have failed in a row. */
   mismatches: number;
@@ -153,11 +152,9 @@ export class SharedHistory implements ActionLog {
     const hasChanged = await this.#deps.history.watch();
     return async (isRelevant) => {
       await this.#catchUp();
-      const isCopied = this.#others().every(({ id, status }) => {
-        const peer = this.#peers.get(id);
-        // A release that has nothing to pull never sets the epoch.
-        return isAway(status) || (peer?.isComplete === true && peer.cursor.epoch !== "");
-      });
+      const isCopied = this.#others().every(
+        ({ id, status }) => isAway(status) || this.#peers.get(id)?.isComplete === true,
+      );
       return !isCopied || hasChanged(isRelevant);
     };
   }
@@ -173,7 +170,7 @@ export class SharedHistory implements ActionLog {
       isComplete: false,
       mismatches: 0,
       pull: coalesced(async () => {
-        peer.isComplete = await this.#copyMissing(member, peer).catch(isUnknownCall);
+        peer.isComplete = await this.#copyMissing(member, peer).catch(() => false);
       }),
     };
     this.#peers.set(member, peer);

@@ -70,13 +70,6 @@ test("an action is on the other members when its request ends, and a missing mem
   expect([sinceMs, unreachable.length]).toEqual([NOW_MS, 1]);
 });
 
-test("a member of an earlier release leaves no gap, because reads ask it directly", async () => {
-  const { clock, sites } = members();
-  sites[1].member.lacks.add("pull-history");
-  await passing(sites[0].shared.read(EVERYTHING), clock);
-  expect((await sites[0].shared.coverage()).unreachable).toEqual([]);
-});
-
 test("a member that fails after it was copied is named as a gap", async () => {
   const { clock, sites } = members();
   const [{ member, shared }] = sites;
