@@ -13,9 +13,9 @@ interface Sample extends Search, LoggedPoint {
   readonly member: MemberId;
 }
 
-/** The newest point of a series in a peer's state. Release 1.2.0 has no scores. */
+/** The newest point of a series in a peer's state. */
 interface Newest extends PointId {
-  readonly score: number | undefined;
+  readonly score: number;
   readonly hasSteppedBack?: boolean;
 }
 
@@ -168,7 +168,7 @@ export class ComparedInput {
     this.#adoptedMs = atMs;
     for (const one of series) {
       if (this.#leadOf(one) > 0) this.improvedMs = atMs;
-      this.log.adopt(one, one.score ?? 0, one.hasSteppedBack);
+      this.log.adopt(one, one.score, one.hasSteppedBack);
     }
     // The input's other tasks have the same deficit, which the new scores would hide.
     this.#miss(this.improvedMs);
@@ -184,7 +184,7 @@ export class ComparedInput {
   }
 
   #leadOf(point: Newest): number {
-    return point.score === undefined ? 0 : (this.log.leadOf(point, point.score) ?? 0);
+    return this.log.leadOf(point, point.score) ?? 0;
   }
 
   #searchNewPoints(nowMs: number): void {

@@ -168,8 +168,7 @@ export function recordResponse(
 
 function reachOf(held: HeldEvent, peer: PeerReplica): Witness["reach"] {
   if (peer.version !== held.replica.task.version) return "lacks";
-  // Release 1.2.0 only reports whether it has the point.
-  if (peer.evidence === undefined) return peer.hasPoint ? "evaluated" : "pending";
+  if (peer.evidence === undefined) return "pending";
   const { reach } = peer.evidence.coverage;
   // Without the point, a peer can only show that this member is working off a backlog.
   // The exception is a point that has arrived here before, because the peer has then had it too.

@@ -1,8 +1,8 @@
 /**
  * Decides whether data that is missing in this partition arrives in another one.
  *
- * A sender belongs to the partition that has had its last point, so no other partition may report it
- * as missing. This covers the moves that `senders/` has not seen, such as to a member of release 1.5.0.
+ * A sender belongs to the partition that has had its last point, so no other partition may report
+ * it as missing. This covers the moves that `senders/` has not seen.
  */
 
 import { OK } from "#alert/level.ts";

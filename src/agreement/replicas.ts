@@ -157,7 +157,7 @@ export class Replicas {
         series,
         time,
         arrivedMs: nowMs - ageMs,
-        score: scores?.[i] ?? null,
+        score: scores[i] ?? null,
         isLate: false,
       }));
       this.#inputs.get(key)?.input.compare(member, samples, nowMs);

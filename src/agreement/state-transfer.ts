@@ -40,10 +40,10 @@ import { IncomingTransfer, OutgoingTransfers, type TakeSnapshot } from "./transf
 const Transfer = Type.Object({
   /** The time of each series' last point that the snapshots include. */
   lastTimes: listOf(Type.Tuple([Type.Number(), Type.Number()])),
-  /** The score of each of those series. Release 1.2.0 omits them. */
-  scores: Type.Optional(listOf(Type.Number())),
-  /** The series whose last point to arrive was older than that. Release 1.3.0 omits them. */
-  steppedBack: Type.Optional(listOf(Type.Number())),
+  /** The score of each of those series. */
+  scores: listOf(Type.Number()),
+  /** The series whose last point to arrive was older than that. */
+  steppedBack: listOf(Type.Number()),
   tasks: listOf(Type.Object({ id: Text, version: Count, gap: GapAges, snapshot: Unknown })),
 });
 type Transfer = Static<typeof Transfer>;
@@ -120,8 +120,7 @@ export class StateTransfer {
       if (replica.isOutdated(nowMs) && !takesAny.has(task.id)) continue;
       replicas.refresh(replica);
       const gap = relativeTo(nowMs, replica.gapAt(nowMs));
-      const snapshot = take(task);
-      if (snapshot !== undefined) tasks.push({ id: task.id, version: task.version, gap, snapshot });
+      tasks.push({ id: task.id, version: task.version, gap, snapshot: take(task) });
       if (slice.isDue) break;
     }
     return {
@@ -146,7 +145,7 @@ export class StateTransfer {
     const scores = transfer.lastTimes.map(([series, time], i) => ({
       series,
       time,
-      score: transfer.scores?.[i],
+      score: transfer.scores[i] ?? 0,
       hasSteppedBack: steppedBack.has(series),
     }));
     if (input?.declines(scores, askedMs) && !wanted.some(({ lacksState }) => lacksState)) {

@@ -13,13 +13,10 @@ import { decodeSegment, encodeSegment } from "#tasks/snapshots/segment-text.ts";
 import { fetchTaskState, type StateRequest, type StateSlice } from "./calls/fetch-task-state.ts";
 import { TRANSFER_SLICE_LENGTH, TRANSFER_TIMEOUT_MS } from "./limits.ts";
 
-/** Release 1.2.0 needs all points in the JSON text, and saves no task that has more. */
-const UNSEGMENTED_POINTS_MAX = 1_000_000;
-
 /** A snapshot in the JSON text. `parts` has the numbers of its segments. */
 type SentSnapshot = TaskSnapshot & { readonly parts?: readonly number[] };
 
-/** Returns a task's snapshot for the JSON text, or `undefined` if the member cannot take it. */
+/** Returns a task's snapshot for the JSON text. */
 export type TakeSnapshot = (task: Task) => unknown;
 
 interface Outgoing {
@@ -42,12 +39,12 @@ export class OutgoingTransfers {
 
   /** The first request of a transfer calls `build` for the content of the JSON text. */
   read(from: MemberId, request: StateRequest, build: (take: TakeSnapshot) => unknown): StateSlice {
-    const { offset, part = 0, transfer } = request;
+    const { offset, part, transfer } = request;
     const key = `${from} ${transfer}`;
     const known = this.#open.get(key);
     known?.cancel();
     this.#open.delete(key);
-    const outgoing = part === 0 && offset === 0 ? begin(build, transfer !== undefined) : known;
+    const outgoing = part === 0 && offset === 0 ? begin(build) : known;
     if (outgoing === undefined) throw new Error("the transfer has expired");
     if (part !== outgoing.part) {
       const segment = outgoing.segments[part - 1];
@@ -65,19 +62,14 @@ export class OutgoingTransfers {
   }
 }
 
-function begin(build: (take: TakeSnapshot) => unknown, takesSegments: boolean): Outgoing {
+function begin(build: (take: TakeSnapshot) => unknown): Outgoing {
   const all: Segment[] = [];
   const withParts = (task: Task): SentSnapshot => {
     const { segments, ...rest } = task.state.snapshot();
     return segments === undefined ? rest : { ...rest, parts: segments.map((one) => all.push(one)) };
   };
-  const text = JSON.stringify(build(takesSegments ? withParts : unsegmented));
+  const text = JSON.stringify(build(withParts));
   return { segments: all, part: 0, text, cancel: () => {} };
-}
-
-function unsegmented(task: Task): TaskSnapshot | undefined {
-  const fits = task.pipeline.budget.points <= UNSEGMENTED_POINTS_MAX;
-  return fits ? task.state.snapshot(undefined, Number.POSITIVE_INFINITY) : undefined;
 }
 
 /** One transfer from another member. Its methods reject if that member does not respond. */
@@ -109,7 +101,7 @@ export class IncomingTransfer {
     return { ...snapshot, segments };
   }
 
-  async #read(request: Omit<StateRequest, "offset">): Promise<string> {
+  async #read(request: Omit<StateRequest, "offset" | "transfer">): Promise<string> {
     for (let text = ""; ; ) {
       const payload = { ...request, offset: text.length, transfer: this.#id };
       const options = { payload, timeoutMs: TRANSFER_TIMEOUT_MS };

@@ -18,9 +18,7 @@ const warning = (text: string): Finding => ({ text, isWarning: true });
 const count = (n: number, one: string, many = `${one}s`): string =>
   `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
 
-/** A server before 1.6.0 reports neither data nor pending alerts. */
 export function dataFindings({ data, field }: BacktestAlert, at: FormatTime): readonly Finding[] {
-  if (data === undefined) return [];
   const selectors = data.selectors.map((one) => selectorFinding(one, at));
   if (data.points === 0) {
     const end = data["ended-at"];
@@ -60,7 +58,6 @@ function selectorFinding({ selector, series, from, until }: SelectorData, at: Fo
 }
 
 export function pendingFindings({ data, pending }: BacktestAlert, at: FormatTime): Finding[] {
-  if (data === undefined || pending === undefined) return [];
   const shown = pending.alerts.slice(0, PENDING_SHOWN);
   const findings = shown.map(({ id, level, since, due }) =>
     warning(

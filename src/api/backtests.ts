@@ -134,16 +134,14 @@ export const BacktestAlert = named("BacktestAlert", {
   series: list(BacktestSeries),
   "series-left-out": integer(),
   thinned: boolean(),
-  data: Type.Optional(BacktestData),
-  pending: Type.Optional(
-    object({
-      count: integer(),
-      alerts: list(
-        BacktestPending,
-        "The alerts that were still pending when the data ended. Only the oldest 100 are listed.",
-      ),
-    }),
-  ),
+  data: BacktestData,
+  pending: object({
+    count: integer(),
+    alerts: list(
+      BacktestPending,
+      "The alerts that were still pending when the data ended. Only the oldest 100 are listed.",
+    ),
+  }),
 });
 export type BacktestAlert = Static<typeof BacktestAlert>;
 

@@ -43,11 +43,7 @@ export const Cluster = named("Cluster", {
     ),
   ),
   members: list(Member),
-  encrypted: optional(
-    boolean(
-      "True if all RPC traffic between members is authenticated and encrypted. Versions before 1.1.0 omit this field.",
-    ),
-  ),
+  encrypted: boolean("True if all RPC traffic between members is authenticated and encrypted."),
   encryption: Encryption,
 });
 export type Cluster = Static<typeof Cluster>;

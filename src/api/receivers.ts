@@ -19,7 +19,7 @@ const address = { topic: string(), handler: string() };
 
 export const ReceiverStatus = named("ReceiverStatus", {
   name: string(
-    "The receiver's name. For a person who was paged by a reassignment or a manual page, this is the person's name. Before version 1.9.0, it was the handler's ID, which begins with `@:`.",
+    "The receiver's name. For a person who was paged by a reassignment or a manual page, this is the person's name.",
   ),
   source: oneOf(["route", "configuration", "script", "handler"], "Where the receiver is defined."),
   team: optional(string("The team whose alertmanager.yml defines the receiver.")),

@@ -104,10 +104,8 @@ export const ListedEvent = named("ListedEvent", {
   duration: duration(),
   tags: nullable(map(string())),
   task: string(),
-  rule: optional(
-    string(
-      "The name of the rule. It is the `alertname` label, the name of the health check, or the ID of the task.",
-    ),
+  rule: string(
+    "The name of the rule. It is the `alertname` label, the name of the health check, or the ID of the task.",
   ),
   severity: optional(
     string(
@@ -127,7 +125,7 @@ export const ListedEvent = named("ListedEvent", {
   ),
   description: optional(string()),
   links: optional(AlertLinks),
-  incident: optional(ListedIncident),
+  incident: ListedIncident,
   stuck: string(
     "The reason why no task can resolve the alert any more, for example because its task was deleted. It is empty for other alerts.",
   ),

@@ -4,7 +4,7 @@
  * Cluster entries are shared records. The member's own table holds the local entries, and a copy of
  * each cluster entry that is marked with the cluster's ID. A member drops the records when it joins
  * or leaves a cluster. The copies then carry a foreign ID and count as local, so they keep working
- * here without granting anything elsewhere. Older releases read only the member's own table.
+ * here without granting anything elsewhere.
  *
  * A local entry and a cluster entry can have the same key. They are merged if they are equal.
  */
@@ -12,7 +12,7 @@
 import { compareBytes } from "#lib/formats/json.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
-import { type AuthCluster, sharingOf } from "./auth-cluster.ts";
+import type { AuthCluster } from "./auth-cluster.ts";
 
 export type Scope = "cluster" | "local";
 
@@ -91,22 +91,7 @@ export class ScopedTable<T extends object> {
     await store.commit([record === undefined ? remove(kind, key) : this.#copyOf(record)]);
   }
 
-  /**
-   * Call it at startup. A standalone server adopts the edits that an older release made to its own
-   * table during a rollback. In a cluster, such an edit yields a local entry.
-   */
-  async open(): Promise<void> {
-    const { records, cluster, keyOf } = this.#deps;
-    if (records === undefined) return;
-    for (const record of sharingOf(cluster) === "standalone" ? records.list() : []) {
-      const row = this.#rows.get(keyOf(record));
-      if (row === undefined) await records.delete(keyOf(record));
-      else if (row.cluster === undefined) await records.put(row);
-    }
-    await this.copyAll();
-  }
-
-  /** Brings all copies up to date. Call it after the cluster ID has changed. */
+  /** Brings all copies up to date. Call it at startup, and after the cluster ID has changed. */
   copyAll(): Promise<void> {
     return this.#copy([...this.#rows.keys(), ...this.list("cluster").map(this.#deps.keyOf)]);
   }

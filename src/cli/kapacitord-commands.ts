@@ -128,7 +128,8 @@ terminal it prompts for values that the flags do not give.`,
   { name: "version", summary: "Print the version." },
   {
     name: "downgrade",
-    summary: "Rewrite topic states for older releases (not needed by this program).",
+    summary:
+      "Rewrite topic states for older releases of InfluxData Kapacitor (not needed by this program).",
   },
 ];
 

@@ -29,16 +29,12 @@ export function withDataRole(
   return [...roles, role];
 }
 
-/**
- * Separates the data addresses from the other roles. They are absent if the member has no data
- * role.
- */
+/** Separates the data addresses from the other roles. */
 export function splitDataRole(
   roles: readonly string[],
   api: string,
 ): Pick<MemberView, "roles" | "dataAddresses"> {
-  const advertised = roles.find((role) => role.startsWith(DATA_ROLE_PREFIX));
-  if (advertised === undefined) return { roles };
+  const advertised = roles.find((role) => role.startsWith(DATA_ROLE_PREFIX)) ?? DATA_ROLE_PREFIX;
   const addresses =
     advertised === DATA_ROLE_PREFIX
       ? [api.toLowerCase()]

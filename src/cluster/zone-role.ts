@@ -1,7 +1,6 @@
 /**
- * Advertises a member's zone as a pseudo-role, because older releases store and forward all roles
- * without acting on them. The role is sent even for an empty zone, to show that the member supports
- * zone-aware placement.
+ * Advertises a member's zone as a pseudo-role. The role is sent even for an empty zone, because a
+ * 1.10.0 member ignores all zones and hosts while one member lacks it.
  */
 
 import type { MemberView } from "./ports.ts";
@@ -12,10 +11,9 @@ export function withZoneRole(roles: readonly string[], zone: string): readonly s
   return [...new Set(roles), ZONE_ROLE_PREFIX + zone];
 }
 
-/** Separates the zone from the other roles. `zone` is absent if the member advertises none. */
+/** Separates the zone from the other roles. */
 export function splitZoneRole(roles: readonly string[]): Pick<MemberView, "roles" | "zone"> {
-  const advertised = roles.find((role) => role.startsWith(ZONE_ROLE_PREFIX));
-  if (advertised === undefined) return { roles };
+  const advertised = roles.find((role) => role.startsWith(ZONE_ROLE_PREFIX)) ?? ZONE_ROLE_PREFIX;
   return {
     roles: roles.filter((role) => role !== advertised),
     zone: advertised.slice(ZONE_ROLE_PREFIX.length),

@@ -17,7 +17,7 @@ export interface AlertFeature {
   readonly delivery: Reports;
   readonly acks: AckDefinitions;
   /** Finds and resolves firing alerts. */
-  readonly openAlerts: Pick<OpenAlerts, "all" | "isOver" | "of" | "whole" | "end" | "deletedState">;
+  readonly openAlerts: Pick<OpenAlerts, "all" | "isOver" | "of" | "end" | "deletedState">;
   readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
   /** Makes a lost input the new normal, so that its health alert stays resolved. */
   readonly acceptedLosses?: {

@@ -8,8 +8,6 @@ import { compileMatcher, literalOf, type Matcher, type RegexCompiler } from "./m
 import { parseFilterTerm, splitTerms, stripQuotes } from "./syntax.ts";
 
 export const UNACKNOWLEDGED = "unacknowledged";
-/** `nobody` is the keyword of earlier releases, and may be in bookmarked URLs. */
-const UNACKNOWLEDGED_KEYWORDS = [UNACKNOWLEDGED, "nobody"];
 
 /** Without `tag:`, these names also have a value for an alert that lacks such a tag. */
 const DERIVED = ["who", "alertname", "severity"];
@@ -98,7 +96,7 @@ function regexTest(matcher: Matcher, compileRegex: RegexCompiler): (text: string
 }
 
 function textTest(text: string): Test {
-  const isKeyword = UNACKNOWLEDGED_KEYWORDS.includes(text);
+  const isKeyword = text === UNACKNOWLEDGED;
   return ({ id, level, message, acknowledged, rule = "" }) =>
     level.toLowerCase() === text ||
     (isKeyword && level !== "OK" && acknowledged === null) ||

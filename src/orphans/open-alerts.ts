@@ -21,11 +21,8 @@ export interface OpenAlertsDeps {
   readonly clock: Clock;
   /** Reads topics across the cluster. */
   readonly reads: Pick<TopicReads, "list" | "events">;
-  /**
-   * This member's topics. They fill in the task when an owner on an older release does not report
-   * it.
-   */
-  readonly local: Pick<Topics, "list" | "events" | "event">;
+  /** This member's topics. */
+  readonly local: Pick<Topics, "list" | "events">;
   /**
    * True while `DeletedTasks` is responsible for sending this task's recoveries to its handlers.
    */
@@ -71,18 +68,10 @@ export class OpenAlerts {
     const topics = (await reads.list("", INFO)).filter(({ id }) => !isInlineTopicId(id));
     const found = await Promise.all(
       topics.map(async ({ id }) =>
-        ((await reads.events(id, INFO)) ?? []).map((state) => this.whole({ topic: id, state })),
+        ((await reads.events(id, INFO)) ?? []).map((state) => ({ topic: id, state })),
       ),
     );
     return found.flat();
-  }
-
-  /** Fills in the task, tags and name from this member's copy of the alert. */
-  whole({ topic, state }: OpenAlert): OpenAlert {
-    if (state.task !== undefined) return { topic, state };
-    const { task, tags, name } = this.#deps.local.event(topic, state.id) ?? {};
-    const known = Object.entries({ task, tags, name }).filter(([, value]) => value !== undefined);
-    return { topic, state: { ...state, ...Object.fromEntries(known) } };
   }
 
   /**

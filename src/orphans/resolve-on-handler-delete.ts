@@ -19,7 +19,7 @@ export interface ResolveOnDeleteDeps {
   readonly reads: Pick<TopicReads, "event" | "events" | "owners" | "timelines">;
   /** Returns an alert's timeline on this member, or `undefined` if it has none. */
   readonly timeline: (topic: string, id: string) => AlertTimeline | undefined;
-  readonly openAlerts: Pick<OpenAlerts, "end" | "inDeletedTopics" | "whole">;
+  readonly openAlerts: Pick<OpenAlerts, "end" | "inDeletedTopics">;
   readonly orphans: Pick<OrphanedAlerts, "learn" | "whyLeft">;
 
   readonly clock: Clock;
@@ -66,7 +66,7 @@ async function orphanedAlerts(
     const isGone = (id: string): boolean => !ids.has(id) && !id.includes(":");
     return own ?? known.handlers.find((one) => isGone(one.handler))?.outcome;
   };
-  const open = states.map((state) => openAlerts.whole({ topic, state }));
+  const open = states.map((state) => ({ topic, state }));
   await orphans.learn(open);
   const wanted = open.filter((alert) => (outcomeAt(alert) ?? "unwanted") !== "unwanted");
   return wanted.filter((alert) => orphans.whyLeft(alert) !== "");

@@ -13,7 +13,6 @@ import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { MemberId, Membership, Rpc } from "#cluster/ports.ts";
 import { SILENCE_MAX_MS } from "#cluster/rpc/limits.ts";
-import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -270,7 +269,7 @@ export class Standing {
     const response = await callPeer(rpc, readStanding, peer, {
       payload: {},
       timeoutMs: delayMs,
-    }).catch((error: unknown) => (isUnknownCall(error) ? { isStale: false } : undefined));
+    }).catch(() => undefined);
     if (response !== undefined && this.#return === current && syncing.size < RETURN_SYNCS_MAX) {
       const isEnough = !response.isStale || cause === "reconnect";
       if (isEnough && !current.hasResponse) current.untilMs = clock.monoMs() + current.waitMs;

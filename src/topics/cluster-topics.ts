@@ -35,7 +35,7 @@ import {
   readTopics,
 } from "./calls/read-topics.ts";
 import { InlineTopicReads } from "./inline-topic-reads.ts";
-import { READ_EVENTS_MAX, READ_PAGE_EVENTS } from "./limits.ts";
+import { READ_PAGE_EVENTS } from "./limits.ts";
 
 export interface ClusterTopicsDeps {
   readonly clock: Clock;
@@ -155,9 +155,7 @@ export class ClusterTopics implements TopicReads {
     topic: string,
     ids?: readonly string[],
   ): Promise<ReadonlyMap<string, AlertTimeline> | undefined> {
-    // Release 1.0.0 knows only `id`.
-    const [id, ...more] = ids ?? [];
-    const only = id === undefined ? {} : more.length === 0 ? { id } : { ids: [id, ...more] };
+    const only = ids === undefined || ids.length === 0 ? {} : { ids };
     const request = { what: "stories", topic, ...only } as const;
     return (await this.#fromOwner(topic, request))?.stories;
   }
@@ -300,8 +298,6 @@ export class ClusterTopics implements TopicReads {
     const reader = JSON.stringify([member, topic, minLevel]);
     const all = (from ? this.#lists.get(reader) : undefined) ?? local.events(topic, minLevel);
     if (all === undefined) return nothing;
-    if (from === undefined)
-      return { ...nothing, known: true, states: all.slice(0, READ_EVENTS_MAX) };
     const following = from + READ_PAGE_EVENTS;
     if (following < all.length) this.#lists.set(reader, all);
     else this.#lists.delete(reader);

@@ -29,7 +29,7 @@ export const STATE_TIMEOUT_MS = 10_000;
 /** The events in one page that an API request reads from another member. */
 export const READ_PAGE_EVENTS = 1_000;
 
-/** Maximum events in a response without pages: of inline topics, or for an older release. */
+/** Maximum events in a response about inline topics, which has no pages. */
 export const READ_EVENTS_MAX = 20_000;
 
 /** How long the inline topics of other members are cached. */

@@ -2,10 +2,9 @@
 
 import { describe, expect, spyOn, test } from "bun:test";
 import { SESSION_IDLE_MS, SESSION_USE_STEP_MS, SIGN_INS_PER_HOUR_MAX } from "#auth/limits.ts";
-import { userKind } from "#auth/records.ts";
 import { userProblems } from "#health/doctor/user-findings.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { remove, StorageError } from "#storage/store.ts";
+import { StorageError } from "#storage/store.ts";
 import { Browser, Members } from "./members.ts";
 
 const EVA = "eva:pw";
@@ -414,18 +413,6 @@ describe("after an upgrade", () => {
     expect(world.findings()).toContain("m2: no administrator can sign in on this member");
   });
 
-  test("and a rollback, a standalone server keeps what the older release changed", async () => {
-    const [a] = await new Members().start();
-    await a.must(undefined, "POST /users", ADMIN);
-    await a.must(EVA, "POST /users", BOB);
-    expect(a.store.table(userKind).keys()).toEqual(["bob", "eva"]);
-    await a.storeReleased("eva", "new");
-    await a.store.commit([remove(userKind, "bob")]);
-    await a.start();
-    const callers = [EVA, "bob:pw", "eva:new"];
-    const responses = await Promise.all(callers.map((caller) => a.call(caller, "GET /tasks")));
-    expect(responses.map(({ status }) => status)).toEqual([401, 401, 200]);
-  });
 });
 
 describe("a cluster without encryption", () => {

@@ -3,14 +3,13 @@
 import { expect, test } from "bun:test";
 import { isNameOf, type OtherSubscribers, subscriptionNames } from "#ingest/subscriptions/names.ts";
 
-const alone: OtherSubscribers = { clusterId: "c", serverId: "s", hasOthers: false, isShared: "no" };
+const alone: OtherSubscribers = { clusterId: "c", serverId: "s", hasOthers: false, isShared: false };
 const among: OtherSubscribers = { ...alone, hasOthers: true };
 
 test.each<[string, OtherSubscribers, "cluster" | "server" | undefined]>([
   ["", alone, "cluster"],
   ["", among, "server"],
-  ["", { ...among, isShared: "yes" }, "cluster"],
-  ["", { ...among, isShared: "unknown" }, undefined],
+  ["", { ...among, isShared: true }, "cluster"],
   ["cluster", among, "cluster"],
   ["server", alone, "server"],
 ])("subscription-mode %p among %o: %p", (mode, company, expected) => {

@@ -368,28 +368,6 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a")]);
     });
 
-    test("without subscription-mode, a member follows those that do not advertise their data address", async () => {
-      const common = `kapacitor-${CLUSTER}`;
-      await influxd.query("CREATE DATABASE a");
-      const others = () => [{ id: "old" }];
-      const { subscriptions } = build(
-        { others },
-        { "subscription-mode": "", "kapacitor-hostname": "front" },
-      );
-      await subscriptions.start();
-      expect(await shown()).toEqual([ours("a", "http://front:9092", "autogen", common)]);
-      expect(subscriptions.modeOf("default")).toBe("cluster");
-      await influxd.query(`DROP SUBSCRIPTION "${common}" ON a.autogen`);
-      await influxd.query(
-        `CREATE SUBSCRIPTION "${common}" ON a.autogen DESTINATIONS ANY 'http://old:9092'`,
-      );
-      await subscriptions.relink();
-      expect(await shown()).toEqual([
-        ours("a", "http://old:9092", "autogen", common),
-        ours("a", "http://front:9092"),
-      ]);
-      expect(subscriptions.modeOf("default")).toBe("server");
-    });
 
     test("a temporary subscription from an interrupted sync is dropped at the next sync", async () => {
       await influxd.query("CREATE DATABASE a");

@@ -14,7 +14,7 @@ function view(places: readonly string[], redundancy = 2): ClusterView {
     localId: memberId(1),
     initialized: true,
     members: places.map((place, i) => {
-      const [host = "", zone] = place.split("/");
+      const [host = "", zone = ""] = place.split("/");
       return {
         id: memberId(i + 1),
         rpcAddress: "",
@@ -25,7 +25,7 @@ function view(places: readonly string[], redundancy = 2): ClusterView {
         status: "alive",
         redundancy,
         crashEvidence: false,
-        ...(zone === undefined ? {} : { zone }),
+        zone,
       };
     }),
   };
@@ -63,12 +63,6 @@ describe("the second owner", () => {
     for (const topic of TOPICS) expect(placed.of(topic).home[0]).toBe(plain.of(topic).home[0]);
   });
 
-  test("zones are ignored in the choice of owners while any member has no zone", () => {
-    const plain = ranked(view(["a", "b", "c", "d"]));
-    const mixed = ranked(view(["a/x", "b/x", "c", "d/y"]));
-    expect(mixed.places).toBe("");
-    for (const topic of TOPICS) expect(mixed.of(topic)).toEqual(plain.of(topic));
-  });
 
   test("zones are ignored in the choice of owners if they are all different or all the same", () => {
     for (const places of [
@@ -123,11 +117,10 @@ test("if the first owner's host or zone fails, its successor already has its com
   );
 });
 
-test("a member's zone is encoded in its roles, which older releases pass on unchanged", () => {
+test("a member's zone is encoded in its roles", () => {
   expect(splitZoneRole(withZoneRole(["worker"], "east"))).toEqual({
     roles: ["worker"],
     zone: "east",
   });
   expect(splitZoneRole(withZoneRole(["worker"], ""))).toEqual({ roles: ["worker"], zone: "" });
-  expect(splitZoneRole(["worker"])).toEqual({ roles: ["worker"] });
 });

@@ -151,7 +151,7 @@ describe("alerts of a script", () => {
     expect(await a.reads.events(topic, OK)).toHaveLength(2);
   });
 
-  test("a script's alerts are read locally while the other members run an earlier release", async () => {
+  test("a script's alerts are read locally while the other members reject the read", async () => {
     const { a, b } = pair();
     a.states.mergeState(topic, state("x", 1));
     b.member.answerers.set("read-topics", () => Promise.reject(new Error("read of unknown kind")));

@@ -25,6 +25,8 @@ function alert(id: string, more: Partial<ListedEvent> = {}): Alert {
     time: at(-9),
     duration: "5m",
     tags: { host: id },
+    rule: "disk",
+    incident: { key: "disk", labels: {} },
     silence: "",
     changes: [],
     handlers: [],
@@ -137,7 +139,7 @@ test("unacknowledged alerts can be filtered, and come first when grouping by ass
   ];
   const found = (filter: string) =>
     firing.filter(compileFilter(filter, firing)).map(({ id }) => id);
-  expect([found("nobody"), found("who=Emil"), found("who!=Emil")]).toEqual([
+  expect([found("unacknowledged"), found("who=Emil"), found("who!=Emil")]).toEqual([
     ["b"],
     ["a", "c"],
     ["b"],

@@ -31,6 +31,7 @@ function alert(id: string, level: LevelName = "CRITICAL", more: Partial<ListedEv
     time: "2026-12-22T03:00:00Z",
     duration: "5m",
     tags: { host: id },
+    rule: "disk",
     incident: { key: id, labels: {} },
     silence: "",
     changes: [],

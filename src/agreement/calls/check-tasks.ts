@@ -27,7 +27,7 @@ const Coverage = Type.Object({
   ageMs: Type.Number(),
   /**
    * The timestamp of the last point to arrive in the first mark's series, and the time since any
-   * point of the input arrived. Release 1.3.0 omits it.
+   * point of the input arrived. Absent if the series is unknown.
    */
   position: Type.Optional(Type.Object({ time: Type.Number(), idleMs: Type.Number() })),
 });
@@ -77,7 +77,7 @@ const CheckResult = Type.Object({
   view: nullable(
     Type.Object({ level: LevelSchema, evaluatedMs: Type.Number(), changedMs: Type.Number() }),
   ),
-  /** The response to `event`. Release 1.2.0 omits it. */
+  /** The response to `event`. */
   evidence: Type.Optional(Evidence),
   /** For a caller in another partition, if the sender of the alert's data is known here. */
   sender: Type.Optional(SenderActivity),

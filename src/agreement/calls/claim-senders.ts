@@ -28,7 +28,7 @@ const SenderReport = Type.Object({
   isAway: Type.Boolean(),
   /** Only for a claim. */
   series: Type.Optional(SeriesTimes),
-  /** Only for a claim. A higher score means a more complete state. Release 1.9.0 omits it. */
+  /** Only for a claim. A higher score means a more complete state. */
   score: Type.Optional(Type.Number()),
 });
 export type SenderReport = Static<typeof SenderReport>;

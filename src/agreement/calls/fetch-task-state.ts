@@ -10,10 +10,10 @@ const StateRequest = Type.Object({
   /** Those of the tasks that were not running, for which any state is better than none. */
   starting: Type.Optional(listOf(Text, CHECKS_PER_CALL_MAX)),
   offset: Count,
-  /** Distinguishes the caller's transfers. Release 1.2.0 omits it, and gets no segments. */
-  transfer: Type.Optional(Count),
+  /** Distinguishes the caller's transfers. */
+  transfer: Count,
   /** 0 for the snapshots, or the number of one of their segments. */
-  part: Type.Optional(Count),
+  part: Count,
 });
 export type StateRequest = Static<typeof StateRequest>;
 

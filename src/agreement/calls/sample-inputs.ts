@@ -12,8 +12,8 @@ const InputReport = Type.Object({
     Type.Object({
       key: Text,
       points: listOf(Type.Tuple([Type.Number(), Type.Number(), Type.Number()]), SAMPLED_POINTS_MAX),
-      /** The score at each point. Release 1.2.0 omits them. */
-      scores: Type.Optional(listOf(nullable(Type.Number()), SAMPLED_POINTS_MAX)),
+      /** The score at each point. */
+      scores: listOf(nullable(Type.Number()), SAMPLED_POINTS_MAX),
     }),
     SAMPLED_INPUTS_MAX,
   ),

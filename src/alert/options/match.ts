@@ -58,14 +58,6 @@ export function dropsRecoveries(expression: string, clock: Clock): boolean {
   return rejects(OK, CRITICAL) && [INFO, WARNING, CRITICAL].some((level) => !rejects(level, OK));
 }
 
-/**
- * True if the expression reads fields, which the first releases do not support. Throws like
- * `compileEventMatch`.
- */
-export function matchesFields(expression: string): boolean {
-  return expression !== "" && compileMatch(expression, NO_CLOCK).needsFields();
-}
-
 /** Returns true if the event's alert is acknowledged. */
 export type IsAcknowledged = (event: Pick<AlertEvent, "topic" | "id">) => boolean;
 
@@ -122,9 +114,6 @@ export function referencesIn(expression: string): readonly string[] {
     return [];
   }
 }
-
-/** For static checks, which must recognize `now()` but never call it. */
-const NO_CLOCK: LambdaServices = { now: () => ({ ms: 0, ns: 0 }) };
 
 function servicesOf(clock: Clock | undefined): LambdaServices | undefined {
   return clock && { now: () => clock.now(), zoneOffsetMs: (ms) => localZone().offsetMs(ms) };

@@ -67,7 +67,7 @@ async function findPending(
   const matcher = matchersOf(words);
   const response =
     matcher &&
-    (await api.find("GET /alerts/pending", { query: { matcher } }).catch(() => undefined));
+    (await api.call("GET /alerts/pending", { query: { matcher } }).catch(() => undefined));
   return response?.matched ? response.pending.map((one) => ({ ...one, rule: one.task })) : [];
 }
 

@@ -16,7 +16,7 @@ export async function editedRuleFiles(
   api: ApiClient,
 ): Promise<readonly string[]> {
   const rules = actual.filter((one) => ruleFileOf(one) !== "");
-  const found = rules.length === 0 ? undefined : await api.find("GET /definitions/edits", {});
+  const found = rules.length === 0 ? undefined : await api.call("GET /definitions/edits", {});
   const edited = new Set(found?.definitions);
   return rules.filter(({ key }) => edited.has(`task ${key}`)).map((one) => ruleFileOf(one));
 }
@@ -31,7 +31,7 @@ export async function planRuleFiles(
   const possible = pairs.filter(({ actual }) => actual === undefined || !extraSettingOf(actual));
   if (possible.length === 0) return { changes, settled };
   const { offlineRuleContext, updateRuleFile } = await import("#daemon/offline/offline-rules.ts");
-  const context = offlineRuleContext(await api?.find("GET /prometheus/rule-settings", {}));
+  const context = offlineRuleContext(await api?.call("GET /prometheus/rule-settings", {}));
   for (const [stem, own] of Map.groupBy(possible, ({ ruleFile }) => ruleFile)) {
     const file = localFile(stem, source);
     const rules = own.map((pair) => ({

@@ -130,7 +130,7 @@ async function fromServer(
     api,
     definitions,
     routes,
-    versions: await api.find("GET /definitions/applied", { query }),
+    versions: await api.call("GET /definitions/applied", { query }),
   };
 }
 

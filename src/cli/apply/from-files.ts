@@ -22,8 +22,7 @@ export async function sourceOf(path: string, api?: ApiClient): Promise<Directory
       (await foreignFileError(path)) ?? `${path} is not a directory; ${directoryHint(path)}`,
     );
   const hasRules = existsSync(join(path, RULES_FOLDER));
-  // Older servers lack the route, and have the default settings.
-  const ruleSettings = hasRules ? await api?.find("GET /prometheus/rule-settings", {}) : undefined;
+  const ruleSettings = hasRules ? await api?.call("GET /prometheus/rule-settings", {}) : undefined;
   return diskSource(path, { ruleSettings });
 }
 

@@ -118,7 +118,7 @@ async function tasksOfRuleFile(
 ): Promise<readonly { readonly id: string; readonly script: string }[]> {
   const { ruleTasksOf } = await import("#daemon/offline/offline-rules.ts");
   const isOffline = args.data.length > 0;
-  const settings = isOffline ? undefined : await api.find("GET /prometheus/rule-settings", {});
+  const settings = isOffline ? undefined : await api.call("GET /prometheus/rule-settings", {});
   const stem = path === "-" ? "rules" : parse(path).name;
   const { rules, tasks: all } = ruleTasksOf({ path, stem, content }, settings);
   if (all.length === 0) throw new Error(`${path} has no alerting rules`);

@@ -102,8 +102,6 @@ function readinessLines(
  * of a topic counts the same deferred notification.
  */
 export function deliveryLines(members: DoctorReport["members"]): readonly string[] {
-  // Servers of earlier releases do not return the field.
-  if (members.every((member) => member.delivery === undefined)) return [];
   const counts = (
     key: "overdue" | "deferred" | "retrying" | "hanging" | "stranded",
     label: string,
@@ -128,7 +126,7 @@ export function deliveryLines(members: DoctorReport["members"]): readonly string
   const line = `Notifications: ${[overdue ?? "none overdue", ...waiting].join("; ")}`;
   if (skipped.length === 0) return [line];
   const names = skipped.map((member) => member["api-address"]).join(", ");
-  const note = `Note: notifications were not audited on ${names} (older release, or no response in time)`;
+  const note = `Note: notifications were not audited on ${names} (no response in time)`;
   return skipped.length === members.length ? [note] : [line, note];
 }
 

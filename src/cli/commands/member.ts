@@ -50,11 +50,7 @@ export const member: Command = command({
       {},
       encrypt,
     ),
-    decrypt: verb(
-      "Turns off the encryption with a generated key, so that members of version 1.0.0 and earlier can take part.",
-      {},
-      decrypt,
-    ),
+    decrypt: verb("Turns off the encryption with a generated key.", {}, decrypt),
     resume: verb(
       "Lets the removed member at -url send notifications again, as a standalone server.",
       {},
@@ -132,12 +128,11 @@ async function decrypt({ rest }: Parsed, context: CommandContext): Promise<void>
 }
 
 async function warnIfUnencrypted(cluster: Cluster, { environment }: CommandContext): Promise<void> {
-  // Servers of earlier releases report only their keys.
-  if (cluster.encrypted ?? cluster.encryption?.keys.length !== 0) return;
+  if (cluster.encrypted !== false) return;
   await printWarning(
     environment,
     "the cluster is not encrypted, so its members share no users, sessions or further secrets. " +
-      "When all members run version 1.1.0 or later, run: kapacitorctl member encrypt",
+      "To encrypt it, run: kapacitorctl member encrypt",
   );
 }
 
@@ -206,7 +201,7 @@ function listLines(cluster: Cluster): readonly string[] {
     addressWidth("RPC Address", rows, 2),
     addressWidth("API Address", rows, 3),
     width("Roles", rows, 4),
-    // Empty columns are omitted, so that the table stays as in earlier releases.
+    // Empty columns are omitted, so that the table stays as in upstream.
     rows.some((row) => row[5] !== "") ? width("Zone", rows, 5) : 0,
     rows.some((row) => row[6] !== "") ? width("Partition", rows, 6) : 0,
   ];

@@ -211,8 +211,7 @@ async function reviewIncidents(
   const confirm =
     environment.outIsTerminal && output !== "json" && !yes ? environment.confirm : undefined;
   if (confirm === undefined && dryRun === undefined) return;
-  // An older server does not list them.
-  const { incidents = [] } = (await api.find("GET /oncall/incidents", { query: { rota } })) ?? {};
+  const { incidents } = await api.call("GET /oncall/incidents", { query: { rota } });
   if (incidents.length === 0) return;
   const rows = incidents.map(({ level, status, title }) => [level, title, status]);
   environment.err(

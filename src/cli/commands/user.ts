@@ -41,7 +41,7 @@ export const user: Command = command({
   summary: "Manage API users and their permissions.",
   description: `These commands require [auth] to be enabled. Only administrators can change users.
 
-In an encrypted cluster, users are valid on all members. A user is local to one member if it was created by an earlier version, or before that member joined. Use the share command to make such a user valid everywhere.
+In an encrypted cluster, users are valid on all members. A user is local to one member if it was created before that member joined, or while the cluster was not encrypted. Use the share command to make such a user valid everywhere.
 
 Permissions:
   read             View alerts, tasks, history and the web UI, but not receiver secrets, logs or the configuration.

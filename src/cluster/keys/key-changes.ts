@@ -128,8 +128,8 @@ export class KeyChanges {
     const unable = this.#others().find((entry) => publicKeyOf(entry) === undefined);
     if (!isEncrypted || unable === undefined) return;
     throw new Error(
-      `member ${unable.id} (${unable.profile?.api}) runs an older release or has [cluster] ` +
-        "encryption-keys; upgrade or remove it first",
+      `member ${unable.id} (${unable.profile?.api}) has [cluster] ` +
+        "encryption-keys; remove that key or the member first",
     );
   }
 

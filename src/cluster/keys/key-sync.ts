@@ -72,7 +72,7 @@ export class KeySync {
     const entry = swim.entry(member);
     const theirs = publicKeyOf(entry);
     if (entry?.profile === undefined || theirs === undefined) {
-      throw new WireError("it runs an older release or has [cluster] encryption-keys");
+      throw new WireError("it has [cluster] encryption-keys");
     }
     const ephemeral = generateKeyPair();
     const response = await callAddress(rpc, syncKey, entry.profile.rpc, {

@@ -1,8 +1,7 @@
 /**
  * Reorders a ranking so that its first members are in different zones and on different hosts.
  *
- * All members must compute the same order. Failure domains are therefore used only if every member
- * advertises a zone, because older releases rank by score alone.
+ * All members must compute the same order.
  */
 
 import { splitHostPort } from "../messages/ip.ts";
@@ -20,13 +19,12 @@ export class FailureDomains {
 
   constructor(members: readonly Pick<MemberView, "id" | "gossipAddress" | "zone">[]) {
     for (const { id, gossipAddress, zone } of members) {
-      if (zone !== undefined) this.#domains.set(id, { host: hostOf(gossipAddress), zone });
+      this.#domains.set(id, { host: hostOf(gossipAddress), zone });
     }
     const all = [...this.#domains.values()];
     const isUniform = (of: readonly string[]): boolean => [1, of.length].includes(new Set(of).size);
     const isPlain =
-      all.length < members.length ||
-      (isUniform(all.map(({ zone }) => zone)) && isUniform(all.map(({ host }) => host)));
+      isUniform(all.map(({ zone }) => zone)) && isUniform(all.map(({ host }) => host));
     const said = [...this.#domains].map(([id, { host, zone }]) => JSON.stringify([id, host, zone]));
     this.text = isPlain ? "" : said.sort().join();
   }

@@ -51,11 +51,9 @@ export class SettingsChanges {
     const { responses, missing } = await askMembers(this.#deps, changeSettings, request, {
       isAsked: ({ status }) => (isShared ? !isAway(status) : status !== "left"),
     });
-    const failed = missing.flatMap(({ member, reason, error }) => {
-      if (reason === "unsupported")
-        return { member, error: "it is of an earlier release: change its configuration itself" };
-      return isShared || reason === "not-asked" ? [] : { member, error };
-    });
+    const failed = missing.flatMap(({ member, reason, error }) =>
+      isShared || reason === "not-asked" ? [] : { member, error },
+    );
     return [...responses.map(({ member, response }) => ({ member, ...response })), ...failed]
       .filter(({ error }) => error !== "")
       .map(({ member, error }) => ({ member: member.apiAddress, error }));

@@ -4,7 +4,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { isAway } from "../placement/task-placement.ts";
 import type { ClusterView, MemberView, Rpc } from "../ports.ts";
 import type { Call } from "./define-call.ts";
-import { isUnknownCall, RpcError, type RpcFailure } from "./rpc-error.ts";
+import { RpcError, type RpcFailure } from "./rpc-error.ts";
 import { type CheckedOptions, callPeer } from "./typed-calls.ts";
 
 export interface AskDeps {
@@ -21,8 +21,8 @@ export interface AskOptions<Response, Result> {
 
 export interface MissingMember {
   readonly member: MemberView;
-  /** `unsupported`: its release lacks the call. `invalid`: its response cannot be read. */
-  readonly reason: "not-asked" | "unsupported" | "invalid" | RpcFailure;
+  /** `invalid`: its response cannot be read. */
+  readonly reason: "not-asked" | "invalid" | RpcFailure;
   readonly error: string;
 }
 
@@ -68,6 +68,5 @@ export async function askMembers<
 }
 
 function reasonOf(error: unknown): MissingMember["reason"] {
-  if (isUnknownCall(error)) return "unsupported";
   return error instanceof RpcError ? error.reason : "invalid";
 }

@@ -45,7 +45,7 @@ export class RpcError extends WireError {
  */
 export const UNKNOWN_CALL = "unknown call type";
 
-/** True if the call failed because the peer runs an older release that lacks it. */
+/** True if the peer does not serve the call, as for secrets in an unencrypted cluster. */
 export function isUnknownCall(error: unknown): boolean {
   return (
     error instanceof RpcError &&

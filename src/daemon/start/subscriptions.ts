@@ -73,12 +73,9 @@ export function openSubscriptions(
       "subscription-protocol": section?.["subscription-protocol"],
     };
   });
-  onDeparture(
-    membership,
-    ({ id, apiAddress, dataAddresses: addresses = [apiAddress.toLowerCase()] }) => {
-      void subscriptions.dropMember(id, addresses);
-    },
-  );
+  onDeparture(membership, ({ id, dataAddresses: addresses }) => {
+    void subscriptions.dropMember(id, addresses);
+  });
   membership.onChange(() => void subscriptions.membersChanged());
   suspension.onChange(() => void subscriptions.followTaking());
   closers.push(() => subscriptions.stop());

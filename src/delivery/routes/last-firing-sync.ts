@@ -5,7 +5,6 @@
 
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
-import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -42,8 +41,7 @@ export class LastFiringSync {
       for (const one of await callPeer(rpc, readLastFirings, member, options))
         firings()?.adopt(one);
     } catch (error) {
-      if (!isUnknownCall(error))
-        log.debug("failed to fetch unsent alerts", { member, err: errorMessage(error) });
+      log.debug("failed to fetch unsent alerts", { member, err: errorMessage(error) });
     }
   }
 }

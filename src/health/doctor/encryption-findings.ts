@@ -24,7 +24,7 @@ export function encryptionFindings(
   if (hasKeys && !traffic.acceptPlain) return [];
   const advice = hasKeys
     ? "remove [cluster] accept-plain when all members have encryption-keys"
-    : "when all members run this release: kapacitorctl member encrypt";
+    : "run kapacitorctl member encrypt";
   const isGossipExposed = !isLoopback(gossipBind.host);
   if (rpcTls !== undefined) {
     const problem = "RPC uses TLS, but gossip is neither encrypted nor authenticated";

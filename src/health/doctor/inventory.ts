@@ -307,11 +307,7 @@ function sharingProblems(members: readonly Member[]): readonly Problem[] {
     if (inventory.sharing !== undefined) continue;
     const problem =
       "[cluster] share-by-default is not set, so it does not get the configuration changes of other members";
-    add(
-      name,
-      problem,
-      "set it on all members and restart them; a member of release 1.0.0 needs an upgrade first",
-    );
+    add(name, problem, "set it on all members and restart them");
   }
   if (sharing.some(({ isReplicating }) => !isReplicating)) {
     const problem =

@@ -60,7 +60,7 @@ async function selectAlerts(
   return Promise.all(
     named.map(async ({ topic, id }) => {
       const state = (await topicReads.event(topic, id)) ?? openAlerts.deletedState(topic, id);
-      if (state !== undefined && state.level !== 0) return openAlerts.whole({ topic, state });
+      if (state !== undefined && state.level !== 0) return { topic, state };
       const what = `event ${JSON.stringify(id)} in topic ${JSON.stringify(topic)}`;
       throw unknown(`${what}: no such alert is firing`, "alert-not-firing");
     }),
@@ -71,12 +71,12 @@ async function selectAlerts(
 async function withCovered(
   named: readonly OpenAlert[],
   who: string,
-  { acks, openAlerts }: Uses,
+  { acks }: Uses,
 ): Promise<readonly OpenAlert[]> {
   const covered = await Promise.all(
     named.map(({ topic, state }) => acks.coveredBy({ topic, id: state.id }, who)),
   );
-  const all = [...named, ...covered.flat().map((alert) => openAlerts.whole(alert))];
+  const all = [...named, ...covered.flat()];
   return [...new Map(all.map((one) => [JSON.stringify([one.topic, one.state.id]), one])).values()];
 }
 

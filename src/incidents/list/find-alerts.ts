@@ -26,7 +26,7 @@ const NO_NODES: readonly string[] = [];
 export async function findAlerts(
   { minLevel, pattern }: { readonly minLevel: Level; readonly pattern: string },
   isWanted: (state: EventState) => boolean,
-  { clock, openAlerts, topicReads: reads }: Runtime & AlertFeature,
+  { clock, topicReads: reads }: Runtime & AlertFeature,
 ): Promise<ListedAlert[]> {
   readGlob(pattern, "invalid pattern");
   const known = await reads.list(pattern, OK);
@@ -36,9 +36,8 @@ export async function findAlerts(
   const slice = new TimeSlice(clock);
   const found: Found[] = [];
   for (const { topic, states } of all) {
-    await slice.each(states, (own) => {
-      if (!isWanted(own)) return;
-      const { state } = openAlerts.whole({ topic, state: own });
+    await slice.each(states, (state) => {
+      if (!isWanted(state)) return;
       const beganMs = dataTimeOf(state).ms - Number(state.duration) / 1e6;
       found.push({ topic, nodes: NO_NODES, state, beganMs });
     });

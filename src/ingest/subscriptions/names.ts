@@ -17,21 +17,17 @@ export interface OtherSubscribers {
   readonly serverId: string;
   /** True if the cluster has other members. */
   readonly hasOthers: boolean;
-  /**
-   * Whether another member has the same data address. `unknown` if one does not advertise its
-   * address.
-   */
-  readonly isShared: "yes" | "no" | "unknown";
+  /** True if another member has the same data address. */
+  readonly isShared: boolean;
 }
 
 export interface SubscriptionNames {
   /** Our subscription name in each mode. */
   readonly by: Readonly<Record<SubscriptionMode, string>>;
-  /** `undefined` if the mode must be inferred from the existing subscriptions. */
-  readonly mode: SubscriptionMode | undefined;
+  readonly mode: SubscriptionMode;
   /** Name of the temporary subscription used during a replacement. */
   readonly standIn: string;
-  /** Names used by older versions, which are migrated to the current name. */
+  /** Names that InfluxData Kapacitor has used, which are migrated to the current name. */
   readonly legacy: readonly string[];
   /**
    * All names that this member may have used. Subscriptions with an outdated name that point to us
@@ -60,14 +56,9 @@ export function subscriptionNames(
 }
 
 /** `configured` is empty if `subscription-mode` is not set. */
-function modeOf(
-  configured: string,
-  hasOthers: boolean,
-  isShared: OtherSubscribers["isShared"],
-): SubscriptionMode | undefined {
+function modeOf(configured: string, hasOthers: boolean, isShared: boolean): SubscriptionMode {
   if (configured === "cluster" || configured === "server") return configured;
-  if (!hasOthers || isShared === "yes") return "cluster";
-  return isShared === "no" ? "server" : undefined;
+  return !hasOthers || isShared ? "cluster" : "server";
 }
 
 /** True if the subscription name belongs to the given member. */

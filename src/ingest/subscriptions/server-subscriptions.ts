@@ -106,7 +106,7 @@ export class ServerSubscriptions {
   ): Promise<SubscriptionMode> {
     const policies = await this.#policies(signal);
     const found = await this.#rows(signal);
-    const mode = names.mode ?? this.#modeAmong(found, names);
+    const { mode } = names;
     const name = names.by[mode];
     const rows = await this.#takeOver({ ...names, name }, found, signal);
     const running = new Map<string, Destination>();
@@ -164,18 +164,6 @@ export class ServerSubscriptions {
   ): Promise<SubscriptionRow | undefined> {
     const rows = await this.#rows(signal);
     return rows.find((row) => row.name === name && row.db === db && row.rp === rp);
-  }
-
-  /**
-   * Infers the mode when older members do not advertise their data address. They are assumed to
-   * share ours unless the cluster's subscription points elsewhere.
-   */
-  #modeAmong(rows: readonly SubscriptionRow[], { by }: SubscriptionNames): SubscriptionMode {
-    const common = rows.filter(({ name }) => name === by.cluster);
-    if (common.length === 0) {
-      return rows.some(({ name }) => name === by.server) ? "server" : "cluster";
-    }
-    return common.every((row) => this.#pointsToUs(row)) ? "cluster" : "server";
   }
 
   /**

@@ -74,8 +74,8 @@ export interface SubscriptionsOptions {
 
 export interface OtherMember {
   readonly id: string;
-  /** The member's data addresses as `host:port`. Absent for older releases. */
-  readonly dataAddresses?: readonly string[];
+  /** The member's data addresses as `host:port`. */
+  readonly dataAddresses: readonly string[];
 }
 
 const CONTESTED =
@@ -263,7 +263,7 @@ export class Subscriptions {
   /** Returns the naming mode in effect for an InfluxDB. */
   modeOf(name: string): SubscriptionMode {
     const link = this.#links.find((managed) => managed.link.section.name === name)?.link;
-    return (link === undefined ? undefined : (this.#namesOf(link).mode ?? link.mode)) ?? "cluster";
+    return link === undefined ? "cluster" : this.#namesOf(link).mode;
   }
 
   /** Returns `num_subscriptions` and the pass counters for each InfluxDB. */
@@ -346,7 +346,10 @@ export class Subscriptions {
           const destination = parseDestination(to);
           const address = destination === undefined ? "" : addressOf(destination);
           // Keep the cluster's subscription if another member has the same address.
-          return addresses.includes(address) && !others.some((one) => this.#isAt(address, one));
+          return (
+            addresses.includes(address) &&
+            !others.some((one) => one.dataAddresses.includes(address))
+          );
         }, signal);
       }
       departed.delete(id);
@@ -409,7 +412,7 @@ export class Subscriptions {
   #isContested(section: InfluxdbSection): boolean {
     if (section["subscription-mode"] !== "cluster") return false;
     const address = addressOf(dataAddress(section, this.#options));
-    return this.#others().some((member) => this.#isAt(address, member) === false);
+    return this.#others().some(({ dataAddresses }) => !dataAddresses.includes(address));
   }
 
   #warnContested(managed: ManagedLink): void {
@@ -436,7 +439,7 @@ export class Subscriptions {
         this.#otherSubscribers(link.section),
         [],
       );
-      return mode === undefined ? [] : by[mode];
+      return by[mode];
     });
     return { ...names, former: names.former.filter((name) => !others.includes(name)) };
   }
@@ -444,28 +447,17 @@ export class Subscriptions {
   #otherSubscribers(section: InfluxdbSection): OtherSubscribers {
     const others = this.#others();
     const address = addressOf(dataAddress(section, this.#options));
-    const there = others.map((member) => this.#isAt(address, member));
     return {
       clusterId: this.#linkedClusterId,
       serverId: this.#options.identity.serverId,
       hasOthers: others.length > 0,
-      isShared: there.includes(true) ? "yes" : there.includes(undefined) ? "unknown" : "no",
+      isShared: others.some(({ dataAddresses }) => dataAddresses.includes(address)),
     };
-  }
-
-  /** Whether another member receives points at this address, or `undefined` if that is unknown. */
-  #isAt(address: string, { dataAddresses }: OtherMember): boolean | undefined {
-    const { hostname: host, httpPort: port } = this.#options;
-    // A member that advertises no addresses is assumed not to share this member's own API address.
-    return (
-      dataAddresses?.includes(address) ??
-      (address === addressOf({ host, port }) ? false : undefined)
-    );
   }
 
   #namedNow(link: SubscriptionLink): string {
     const { by, mode } = this.#namesOf(link);
-    return mode === undefined ? "" : by[mode];
+    return by[mode];
   }
 
   /** Revokes the tokens of InfluxDBs that are no longer configured. */

@@ -9,7 +9,7 @@ import type { Time } from "#lib/time.ts";
 import type { Wire } from "#lib/wire-type.ts";
 import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
 import type { LogEntry, SentPage } from "../contract.ts";
-import { Attempt, encodeAttempt, stageOf } from "./legacy-attempt.ts";
+import { Attempt, encodeAttempt, stageOf } from "./attempt-item.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;

@@ -18,8 +18,8 @@ import { POSTED_EXPIRED_AT_ONCE } from "../limits.ts";
 const PeerLease = Type.Object({
   id: Text,
   endsMs: Type.Number(),
-  /** The time until `endsMs`, by the monotonic clock. Release 1.1.0 omits it. */
-  leftMs: Type.Optional(Type.Number()),
+  /** The time until `endsMs`, by the monotonic clock. */
+  leftMs: Type.Number(),
   isRepeated: Type.Boolean(),
   /** The sender still posts other alerts to the member that responds. */
   isSenderActive: Type.Boolean(),
@@ -28,8 +28,8 @@ export type PeerLease = Static<typeof PeerLease>;
 
 const LeaseResponse = Type.Object({
   leases: listOf(PeerLease, POSTED_EXPIRED_AT_ONCE),
-  /** The member's wall clock, and its `ClusterTime.offsetMs`. Release 1.1.0 omits both. */
-  nowMs: Type.Optional(Type.Number()),
+  /** The member's wall clock, and its `ClusterTime.offsetMs` once that is known. */
+  nowMs: Type.Number(),
   offsetMs: Type.Optional(Type.Number()),
 });
 
@@ -84,17 +84,15 @@ export class PeerLeases {
     const others = members.filter((member) => member.id !== localId && mayRun(member));
     const sentAt = this.#clock.monoMs();
     const request = { payload: { ids }, timeoutMs: READ_TIMEOUT_MS };
-    const { responses, missing } = await askMembers(deps, readLeases, request, {
+    const { responses } = await askMembers(deps, readLeases, request, {
       isAsked: (member) => mayRun(member) && member.status !== "dead",
       onArrival: (response) => this.#reportOf(response, sentAt),
     });
     const reports = responses.flatMap(({ response }) => response ?? []);
-    const reached =
-      reports.length + missing.filter(({ reason }) => reason === "unsupported").length;
     return {
       leases: reports.flatMap(({ leases }) => leases),
       clocks: reports.flatMap(({ clocks }) => clocks),
-      isMinority: 2 * (reached + 1) <= others.length + 1,
+      isMinority: 2 * (reports.length + 1) <= others.length + 1,
     };
   }
 
@@ -102,7 +100,6 @@ export class PeerLeases {
     { leases, nowMs, offsetMs }: Static<typeof LeaseResponse>,
     sentAt: number,
   ): Omit<PeerReports, "isMinority"> | undefined {
-    if (nowMs === undefined) return { leases, clocks: [] };
     const { offsetMs: aheadMs, errorMs } = readClock(this.#clock, nowMs, sentAt);
     // This process was paused during the call, so the response is out of date.
     if (errorMs > READ_TIMEOUT_MS) return undefined;

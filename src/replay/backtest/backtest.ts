@@ -256,7 +256,7 @@ function shown(
   groups: ReadonlyMap<string, EvaluatedGroup>,
   collector: EventCollector,
   alerts: number,
-): BacktestAlert {
+): Omit<BacktestAlert, "data" | "pending"> {
   const { node, read, topic } = alert;
   const { events, counts } = collector.of(topic);
   const alarming = new Map<string, number>();

@@ -7,7 +7,6 @@
  */
 
 import type { MemberId, Rpc } from "#cluster/ports.ts";
-import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import type { PeriodMarks } from "#engine/io-ports.ts";
 import { RESUME_STOPPED_MS } from "#engine/limits.ts";
@@ -136,7 +135,6 @@ export class SharedPeriods implements PeriodMarks {
     for (const task of this.#bids.keys()) if (!this.#deps.isShared(task)) this.#bids.delete(task);
   }
 
-  /** The next mark replaces a lost one. A member on an older release gets none until it reconnects. */
   async #send(member: MemberId, marks: Marks): Promise<void> {
     const all = [...marks];
     try {
@@ -145,8 +143,8 @@ export class SharedPeriods implements PeriodMarks {
         const options = { payload, timeoutMs: TASK_READ_TIMEOUT_MS };
         await callPeer(this.#deps.rpc, sharePeriods, member, options);
       }
-    } catch (error) {
-      if (isUnknownCall(error)) this.#connected.delete(member);
+    } catch {
+      // The next mark replaces a lost one.
     }
   }
 }

@@ -47,8 +47,6 @@ export interface Match {
   staticError(): string | undefined;
   /** Returns a warning if strings or levels seem to be in double quotes by mistake. */
   warning(): string | undefined;
-  /** True if the condition type-checks only with non-string references, which must be fields. */
-  needsFields(): boolean;
 }
 
 const LEVELS: Readonly<Record<string, number>> = { OK: 0, INFO: 1, WARNING: 2, CRITICAL: 3 };
@@ -77,9 +75,6 @@ export function compileMatch(text: string, services?: LambdaServices): Match {
     },
     staticError: () => problemOf(text, expression, env),
     warning: () => warningFor(expression, references),
-    needsFields: () =>
-      problemForAllTypes(expression, env.functions, ["string"]) !== undefined &&
-      problemForAllTypes(expression, env.functions) === undefined,
   };
 }
 

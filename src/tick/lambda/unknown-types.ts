@@ -28,9 +28,8 @@ type Check = (typing: Typing) => void;
 export function problemForAllTypes(
   root: Expression,
   functions: Functions,
-  types = TYPES,
 ): string | undefined {
-  const problemIn = (check: Check): string | undefined => problemOf(functions, types, check);
+  const problemIn = (check: Check): string | undefined => problemOf(functions, TYPES, check);
   return problemIn((typing) => checkCondition(root, typing)) ?? problemInside(root, problemIn);
 }
 

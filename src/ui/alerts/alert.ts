@@ -3,7 +3,7 @@
 import type { HandlerHealth } from "#api/handlers.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import type { Level as LevelName } from "#api/schema.ts";
-import type { LevelChange, ListedEvent, ListedIncident } from "#api/topics.ts";
+import type { LevelChange, ListedEvent } from "#api/topics.ts";
 import { findOutages, type Outage } from "#domain/outages.ts";
 import { pageTitle } from "#domain/page-title.ts";
 import { durationMs } from "../components/format.ts";
@@ -17,8 +17,6 @@ export interface Change extends LevelChange {
 export interface Alert extends Omit<ListedEvent, "handlers" | "next" | "spared"> {
   readonly changes: readonly Change[];
   readonly key: string;
-  readonly rule: string;
-  readonly incident: ListedIncident;
   /** The summary annotation, or else the message, or else the ID. */
   readonly title: string;
   readonly beganMs: number;
@@ -28,7 +26,7 @@ export interface Alert extends Omit<ListedEvent, "handlers" | "next" | "spared">
   readonly notifications: AlertNotifications;
 }
 
-/** For a member of an older release, and a list that was loaded without notifications. */
+/** For a list that was loaded without notifications. */
 const UNKNOWN: AlertNotifications = { state: "unknown", recipients: [] };
 
 const RANKS: Readonly<Record<LevelName, number>> = { OK: 0, INFO: 1, WARNING: 2, CRITICAL: 3 };
@@ -44,12 +42,8 @@ export function alertOf(event: ListedEvent): Alert {
   const { summary = id } = event;
   const title = summary === id ? pageTitle(event) : summary;
   const key = JSON.stringify([topic, id]);
-  // A member of an older release sends neither.
-  const { rule = shortTopic(topic), incident = { key: topic, labels: {} } } = event;
   return {
     ...event,
-    rule,
-    incident,
     key,
     title,
     beganMs,

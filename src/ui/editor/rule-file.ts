@@ -23,8 +23,8 @@ export async function ruleFileOf(
   try {
     return (await call("GET /rule-files", { query: { task: id }, signal })).file;
   } catch (error) {
-    // Read-only users, and members of an older release.
-    if ([403, 404].includes((error as ApiError).status)) return undefined;
+    // Read-only users may not read the file.
+    if ((error as ApiError).status === 403) return undefined;
     throw error;
   }
 }

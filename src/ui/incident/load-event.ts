@@ -24,7 +24,7 @@ export async function loadEvent(
   const [{ state }, list, timeline] = await Promise.all([
     call("GET /alerts/topics/:topic/events/:event", { params: { topic, event: id }, signal }),
     call("GET /alerts/events", { query: { id, notifications: true }, signal }),
-    // A member of an older release has no timeline.
+    // The alert can be acknowledged even if its history cannot be read.
     call("GET /alerts/timeline", { query: { topic, id }, signal }).catch(() => NO_TIMELINE),
   ]);
   // The list shows an alert of a script's own topic only in the topic that the script names.
@@ -32,7 +32,10 @@ export async function loadEvent(
     list.events.find((event) => event.topic === topic) ??
     list.events.find(({ task }) => task !== topic && task === shortTopic(topic));
   const bare = { topic, id, ...state, tags: null, task: "", stuck: "", silence: "", changes: [] };
-  const alert = alertOf(listed ?? { ...bare, handlers: [], acknowledged: null, next: [] });
+  const unlisted = { rule: shortTopic(topic), incident: { key: topic, labels: {} } };
+  const alert = alertOf(
+    listed ?? { ...bare, ...unlisted, handlers: [], acknowledged: null, next: [] },
+  );
   const silence = alert.silence ? await loadSilence(alert.silence, signal) : undefined;
   return { alert, details: state.details, timeline, silence };
 }

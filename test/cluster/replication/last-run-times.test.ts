@@ -28,7 +28,7 @@ test("the time when a shared job last ran survives the loss of the member that r
   }
 });
 
-test("a member that was away learns when shared jobs last ran, even if one peer runs an older release", async () => {
+test("a member that was away learns when shared jobs last ran, even if one peer rejects the call", async () => {
   const [a, b, c] = members();
   c.member.reachable = false;
   a.times.done("main:t:n", "decrease web", 5);

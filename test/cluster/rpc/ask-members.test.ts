@@ -9,13 +9,13 @@ test("a request to all members returns either a response or a reason for each of
   using _ = allowUnreadable();
   const network = new FakeNetwork();
   const numbers = [1, 2, 3, 4, 5, 6];
-  const [self, healthy, dead, stopped, old, garbled] = numbers.map((n) => network.add(n));
+  const [self, healthy, dead, stopped, rejecting, garbled] = numbers.map((n) => network.add(n));
   self.join("cluster", numbers, { 3: "dead" });
   for (const member of [self, healthy, dead])
     serve(member, shareTimes, (_from, request) => request);
   serve(garbled, shareTimes, () => ({ duty: 1 }));
   stopped.reachable = false;
-  old.lacks.add(shareTimes.name);
+  rejecting.lacks.add(shareTimes.name);
   const payload = { duty: "d", times: [] };
   const ask = (options) =>
     askMembers({ rpc: self, membership: self }, shareTimes, { payload, timeoutMs: 1 }, options);
@@ -25,7 +25,7 @@ test("a request to all members returns either a response or a reason for each of
   expect(missing.map(({ reason }) => reason)).toEqual([
     "not-asked",
     "refused",
-    "unsupported",
+    "answered",
     "invalid",
   ]);
 

@@ -1,4 +1,4 @@
-/** Payloads of calls: what one release writes the next must read, so the texts below never change. */
+/** Payloads of calls: a release must read what the previous one writes. */
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";

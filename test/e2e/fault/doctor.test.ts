@@ -118,7 +118,7 @@ describe("a cluster on one host", () => {
     const [, , row = "", ...rest] = stdout.split("\n");
     expect(rest).toEqual([
       "Notifications: none overdue",
-      `Note: notifications were not audited on ${api} (older release, or no response in time)`,
+      `Note: notifications were not audited on ${api} (no response in time)`,
       leftOut("tls").replace(", backup", ""),
       "",
     ]);

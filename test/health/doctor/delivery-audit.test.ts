@@ -51,10 +51,10 @@ test.each([
     [CLEAN, null],
     [
       "Notifications: none overdue",
-      "Note: notifications were not audited on m1 (older release, or no response in time)",
+      "Note: notifications were not audited on m1 (no response in time)",
     ],
   ],
-  [[undefined], []],
+  [[undefined], ["Note: notifications were not audited on m0 (no response in time)"]],
 ])("the audits %j are summarized", (audits, lines) => {
   const members = audits.map((delivery, i) => ({ "api-address": `m${i}`, delivery }));
   expect(deliveryLines(members)).toEqual(lines);

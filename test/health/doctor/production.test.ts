@@ -91,7 +91,7 @@ test.each([
     fetch: (one) => app.handle(one),
   });
   const { out, code } = await runCli(["kapacitorctl", "doctor", "-url", server.url.href, ...flags]);
-  expect([out.replace(/^.*no problems\n/, ""), code]).toEqual([text, 0]);
+  expect([out.replace(/^.*no problems\nNotifications: .*\n/, ""), code]).toEqual([text, 0]);
   expect((await (await fetch(`${server.url}kapacitor/v1/cluster/doctor`)).json()).ok).toBe(true);
 });
 
