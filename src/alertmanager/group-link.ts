@@ -10,7 +10,7 @@ import { allRoutes, matchRoutes, type Route } from "./routes.ts";
 
 const routeTags = new WeakMap<Route, string>();
 
-/** The route is the name of an empty tag, which matches every alert on older releases. */
+/** The route is the name of an empty tag, so that the link is an ordinary filter. */
 function routeTag(route: Route): string {
   const { groupBy, key, receiver } = route;
   const tag = routeTags.get(route) ?? `@${fingerprintOf({ key, by: String(groupBy), receiver })}`;

@@ -28,7 +28,6 @@ export const alertmanagerConfigs = sharedRecord<ConfigSource>({
   lengthMax: CONFIG_LENGTH_MAX,
 });
 
-/** A kind of its own, so that older releases ignore it. */
 export const teamConfigs = sharedRecord<ConfigSource>({
   name: "team-routes",
   idOf: ({ team = "" }) => team,

@@ -8,7 +8,7 @@ import { ErrorBody, list, map, maybe, named, object, optional } from "./schema.t
 const status = oneOf(["firing", "resolved"]);
 export const SEVERITIES = ["critical", "warning", "info"] as const;
 
-/** Release 1.2.0 ignored these properties, so a value of another type is still ignored. */
+/** Senders use these names for other things too, so a value of another type is ignored. */
 const lenient = (description: string) => optional(Type.Unknown({ description }));
 const startsAt = lenient(
   "The time at which the incident began. If the same alert arrives with a later start time, it counts as a new incident.",

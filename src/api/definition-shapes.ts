@@ -133,7 +133,7 @@ export const RotaBody = hinted(
   ROTA,
 );
 
-/** Release 1.0.0 takes a value of another type as absent, so the unchecked properties do too. */
+/** The unchecked properties take a value of another type as absent. */
 const matcher = closed({
   name: string(
     "What the matcher compares: `topic`, `id`, `level`, or `tag:KEY` for the tag named KEY.",

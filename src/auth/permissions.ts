@@ -5,14 +5,14 @@
  *   through `exec`.
  * - `read` (an extension): read-only access, with secrets redacted.
  * - `respond` (an extension): `read`, and also acknowledging, silencing, paging and swapping shifts.
- * - `team:NAME` (an extension): `read`, and applying that team's definitions. Older releases drop it.
+ * - `team:NAME` (an extension): `read`, and applying that team's definitions.
  * - `config_api`: the configuration.
  * - `write_points`: writes to any database. `write_points:DB` (an extension) allows only one.
  * - `post_alerts` (an extension): only submits alerts and check-ins.
- * - `integration`, `integration:TEAM` (an extension): makes an API token the key of a tool that sends
- *   to the APIs of PagerDuty or Opsgenie. Older releases drop it.
- * - `email`, `email:TEAM` (an extension): makes a token an address of `[email-input]`, which the API
- *   does not accept. Older releases drop it.
+ * - `integration`, `integration:TEAM` (an extension): makes an API token the key of a tool that
+ *   sends to the APIs of PagerDuty or Opsgenie.
+ * - `email`, `email:TEAM` (an extension): makes a token an address of `[email-input]`, which the
+ *   API does not accept.
  *
  * Each of them allows ping. Unlike in upstream, only administrators can manage users and API
  * tokens, which prevents privilege escalation.

@@ -1,4 +1,4 @@
-/** Advertises `--cluster.peer-name` as a pseudo-role, because all releases forward roles. */
+/** Advertises `--cluster.peer-name` as a pseudo-role. */
 
 import type { MemberView } from "./ports.ts";
 

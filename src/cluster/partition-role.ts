@@ -1,4 +1,4 @@
-/** Advertises a member's partition and its tags as a pseudo-role, because all releases forward roles. */
+/** Advertises a member's partition and its tags as a pseudo-role. */
 
 import type { MemberView, Partition } from "./ports.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Advertises on how many members a cluster task runs, as a pseudo-role. Without it, the number of
- * a topic's owners applies, as in older releases.
+ * Advertises on how many members a cluster task runs, as a pseudo-role. Without it, the number of a
+ * topic's owners applies.
  */
 
 import type { MemberView } from "./ports.ts";

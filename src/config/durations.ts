@@ -1,7 +1,7 @@
 /**
  * Checks durations written as bare numbers, such as `timeout = 10`.
  *
- * Users mean seconds, but earlier releases read nanoseconds. Values below a millisecond are
+ * Users mean seconds, but such a number counts nanoseconds. Values below a millisecond are
  * rejected, and larger ones still work with a warning. Upstream rejects every number except 0.
  */
 

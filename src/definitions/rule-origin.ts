@@ -1,8 +1,8 @@
 /**
  * Tells which tasks were generated from Prometheus rule files.
  *
- * A task's `ruleFile` is the name of that file without its extension, or empty for another task.
- * Releases up to 1.1.0 did not store it, so without it the script is searched for a rule group.
+ * A task's `ruleFile` is the name of that file without its extension, or empty for another task. A
+ * stored task may lack it, and its script is then searched for a rule group.
  */
 
 import type { Definition } from "./definition.ts";

@@ -102,7 +102,7 @@ export class MemberWatch {
     });
   }
 
-  /** The clock offsets of connected members. Older releases do not report their clock. */
+  /** The clock offsets of connected members. */
   clocks(): readonly MemberClock[] {
     return this.#others().flatMap(({ id }) => {
       const reading = this.#clocks.get(id);

@@ -10,8 +10,7 @@ export interface Matcher {
   readonly isEqual: boolean;
   /**
    * Set on `tag:alertname` and `tag:severity` to read the label that routes see, which the alert of
-   * a script has without such a tag. Releases before 1.3.0 ignore it in a silence, and reject it in
-   * a recurring silence.
+   * a script has without such a tag.
    */
   readonly isLabel?: true;
 }

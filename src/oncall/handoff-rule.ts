@@ -70,7 +70,7 @@ export function readHandoffRule(given: string): HandoffRule {
   return { unit, count, day, minute: Number(hour) * 60 + Number(minute) };
 }
 
-/** True if release 1.0.0 can read this `turn`. */
+/** True if this `turn` is stored as it is. See `stored-forms.ts`. */
 export function isDailyOrWeekly(turn: string): boolean {
   return /^(daily|weekly|every \d\d? weeks)/.test(normalized(turn));
 }
@@ -79,7 +79,7 @@ function normalized(given: string): string {
   return given.trim().toLowerCase().replaceAll(/\s+/g, " ");
 }
 
-/** `monday` or `mon` only: the text is stored as written, and earlier releases must read it. */
+/** `monday` or `mon` only: the text is stored as written, and a 1.10.0 member must read it. */
 function readWeekday(text = "monday"): number | undefined {
   const at = WEEKDAYS.findIndex((day) => day === text || day.slice(0, 3) === text);
   return at === -1 ? undefined : at;

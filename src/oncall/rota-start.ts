@@ -36,7 +36,7 @@ export function readStart(given: string, turn: HandoffRule, zone: string): RotaS
   throw invalid("is not a time at which a shift begins");
 }
 
-/** Returns an anchor at the current shift, because release 1.0.0 cannot count backwards. */
+/** Returns an anchor at the current shift, which is what the stored form has. */
 export function anchorOf(start: string, rule: RotaRule, nowMs: number): RotaStart {
   const { people, turn, zone } = rule;
   const { day, place } = readStart(start, turn, zone);

@@ -1,7 +1,7 @@
 /**
- * Stores what release 1.0.0 cannot read next to what it can, so that it still has people on call
- * after a rollback. That release keeps the extra fields when it edits a record, so each of them names
- * the value that it extends, and is ignored if that value has changed.
+ * The forms in which people and rotas are stored, and replicated by a 1.10.0 member. Some values
+ * are split into a basic field and an extra field. Each extra field names the value that it
+ * extends, and is ignored if that value has changed.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -12,7 +12,7 @@ import { formatMinute, isDailyOrWeekly, readHandoffRule } from "./handoff-rule.t
 import type { ContactMethodDefinition } from "./person.ts";
 import type { Rota } from "./rota.ts";
 
-/** Contact methods without their levels, which release 1.0.0 then uses for all levels. */
+/** Separates contact methods from their levels. */
 export function storedMethods(methods: readonly ContactMethodDefinition[]) {
   const limited = methods.flatMap(({ levels, ...method }, at) =>
     levels === undefined ? [] : [{ at, of: receiverText(method), levels }],
@@ -39,7 +39,7 @@ function receiverText({ kind, options }: Method): string {
   return encodeJson([kind, sorted(options ?? {})]);
 }
 
-/** Release 1.0.0 gets daily shifts in place of a length that it does not know. */
+/** The basic field has daily shifts in place of a length that is neither days nor weeks. */
 export function storedTurn(turn: string) {
   if (isDailyOrWeekly(turn)) return { turn, shift: undefined };
   const daily = `daily ${formatMinute(readHandoffRule(turn).minute)}`;
@@ -47,8 +47,8 @@ export function storedTurn(turn: string) {
 }
 
 /**
- * Releases before 1.6.0 cannot read a rota's dates, and those before 1.8.0 its holidays. They reject
- * `rest` without a key that needs it, so it is stored with the oldest such key.
+ * A rota's dates and its holidays are extra fields. `rest` is stored with the first key that needs
+ * it: the hours, the dates or the holidays.
  */
 export function storedDates<T extends Pick<Rota, "from" | "until" | "holidays" | "hours" | "rest">>(
   rota: T,

@@ -6,8 +6,7 @@
  * wall clock has moved back. This costs one write every few seconds while events flow. Events never
  * wait for that write: a timestamp beyond the reservation is issued immediately.
  *
- * Standalone members and older releases do not timestamp events. Such events pass through
- * unchanged.
+ * Standalone members do not timestamp events. Such events pass through unchanged.
  */
 
 import type { OwnedEvent } from "#alert/events/event.ts";

@@ -31,7 +31,7 @@ const PendingRow = Type.Object({
   event: EventSchema,
   left: Type.Optional(HandlerIds),
   renumberedTo: Type.Optional(Text),
-  // Omitted for OK, which is the usual case. Rows from older releases omit it too.
+  // Omitted for OK, which is the usual case.
   before: withDefault(LevelSchema, OK),
 });
 

@@ -29,7 +29,7 @@ export function expectedFromMs(schedule: Schedule, lastMs: number): number {
     // With `every`, a run that is quicker than the last one checks in early.
     return lastMs + periodMs - (schedule.every ? periodMs / 10 : EARLY_MS);
   } catch {
-    // Releases before 1.5 store no schedule.
+    // A stored check-in may have no schedule.
     return lastMs;
   }
 }

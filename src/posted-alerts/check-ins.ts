@@ -27,7 +27,7 @@ const CheckIn = Type.Object({
   /** The hashes of the other label sets of recent runs, newest first. */
   earlierLabels: Type.Optional(listOf(Text)),
   warning: Type.Optional(Text),
-  /** The interval or the cron schedule, as the job sent it. Releases before 1.5 omit them. */
+  /** The interval or the cron schedule, as the job sent it. Stored records may lack them. */
   every: Type.Optional(Text),
   schedule: Type.Optional(Text),
   zone: Type.Optional(Text),
@@ -55,7 +55,6 @@ export type RunResult = Pick<CheckIn, "emailId" | "emailMs" | "exitCode" | "outp
 
 type JobName = Pick<CheckIn, "job" | "instance">;
 
-/** Older releases ignore the record of an instance, because its key is not the name of its job. */
 export const keyOf = ({ job, instance }: JobName): string =>
   instance ? `${job}\n${instance}` : job;
 

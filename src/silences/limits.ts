@@ -32,10 +32,7 @@ export const RECURRING_SILENCES_MAX = 500;
 /** Maximum characters in the JSON of a recurring silence. */
 export const RECURRING_SILENCE_LENGTH_MAX = 64 * 1024;
 
-/**
- * Each occurrence of a recurring silence is created this long in advance, so that members of older
- * releases get it in time.
- */
+/** Each occurrence of a recurring silence is created this long in advance. */
 export const RECURRING_SILENCES_AHEAD_MS = DAY_MS;
 
 /** How often recurring silences create their next occurrences. */

@@ -1,8 +1,8 @@
 /**
  * A recurring silence repeats weekly, for example on Sundays from 02:00 to 04:00.
  *
- * Every member creates the occurrences a day ahead, as ordinary silences that older releases also
- * honor. An occurrence's ID is a hash of its content, so all members create the same silence.
+ * Every member creates the occurrences a day ahead, as ordinary silences. An occurrence's ID is a
+ * hash of its content, so all members create the same silence.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -57,7 +57,7 @@ export const silencePlans = sharedRecord<RecurringSilence>({
   idOf: ({ id }) => id,
   countMax: RECURRING_SILENCES_MAX,
   lengthMax: RECURRING_SILENCE_LENGTH_MAX,
-  // Older releases reject a matcher with `isLabel`, so those matchers are listed separately.
+  // Stored records and a 1.10.0 member list the matchers with `isLabel` separately.
   encode: (plan) => ({
     ...plan,
     matchers: plan.matchers.map(asTagMatcher),

@@ -1,9 +1,9 @@
 /**
  * Expires a silence that "ends with its alerts" once no firing alert has matched it for five minutes.
  *
- * The option is a shared record beside an ordinary silence, so that older releases and
- * Alertmanager's API need not know it. Each member watches its own alerts, and asks the others about
- * theirs. In doubt, the silence stays until its fixed end.
+ * The option is a shared record beside an ordinary silence, so that Alertmanager's API need not
+ * know it. Each member watches its own alerts, and asks the others about theirs. In doubt, the
+ * silence stays until its fixed end.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -164,7 +164,7 @@ export class SelfEndingSilences {
       watch.quietSinceMs = seesEnough ? Math.max(watch.quietSinceMs, nowMs - agoMs) : nowMs;
       reporters.set(id, (reporters.get(id) ?? 0) + 1);
     }
-    // A running member that is slow, or of an older release, may have a matching alert.
+    // A running member that is slow may have a matching alert.
     const isComplete = missing.every(({ reason }) => reason === "not-asked");
     const isQuiet = ({ id }: Silence): boolean =>
       reporters.get(id) === reports.length &&

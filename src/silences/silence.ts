@@ -98,8 +98,8 @@ export interface SilenceChange {
 }
 
 /**
- * Releases before 1.3.0 drop `isLabel` from their copy. The complete copy counts as half a version
- * newer, so that it replaces theirs once they are upgraded.
+ * A stored copy may lack `isLabel`. The complete copy counts as half a version newer, so that it
+ * replaces such a copy. A 1.10.0 member counts in the same way.
  */
 export function effectiveVersion({ silence, version }: SilenceChange): SilenceVersion {
   const hasLabels = silence.matchers.some(({ isLabel }) => isLabel);

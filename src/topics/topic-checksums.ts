@@ -3,8 +3,7 @@
  *
  * A checksum is the XOR of the states' hashes, so it does not depend on order. Checksums are
  * computed on demand, once per full sync, which is cheaper than updating them for every event.
- * Hybrid clock timestamps are excluded, because each producer of an event assigns its own and older
- * releases assign none.
+ * Hybrid clock timestamps are excluded, because each producer of an event assigns its own.
  */
 
 import type { EventState } from "#alert/events/event.ts";

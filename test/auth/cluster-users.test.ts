@@ -412,7 +412,6 @@ describe("after an upgrade", () => {
     expect([status, body.error]).toEqual([401, expect.stringContaining("kapacitor user share")]);
     expect(world.findings()).toContain("m2: no administrator can sign in on this member");
   });
-
 });
 
 describe("a cluster without encryption", () => {

@@ -3,7 +3,12 @@
 import { expect, test } from "bun:test";
 import { isNameOf, type OtherSubscribers, subscriptionNames } from "#ingest/subscriptions/names.ts";
 
-const alone: OtherSubscribers = { clusterId: "c", serverId: "s", hasOthers: false, isShared: false };
+const alone: OtherSubscribers = {
+  clusterId: "c",
+  serverId: "s",
+  hasOthers: false,
+  isShared: false,
+};
 const among: OtherSubscribers = { ...alone, hasOthers: true };
 
 test.each<[string, OtherSubscribers, "cluster" | "server" | undefined]>([

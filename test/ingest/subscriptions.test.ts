@@ -368,7 +368,6 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a")]);
     });
 
-
     test("a temporary subscription from an interrupted sync is dropped at the next sync", async () => {
       await influxd.query("CREATE DATABASE a");
       const to = "http://127.0.0.1:9092?via=stand-in";

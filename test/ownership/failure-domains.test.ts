@@ -63,7 +63,6 @@ describe("the second owner", () => {
     for (const topic of TOPICS) expect(placed.of(topic).home[0]).toBe(plain.of(topic).home[0]);
   });
 
-
   test("zones are ignored in the choice of owners if they are all different or all the same", () => {
     for (const places of [
       ["a/", "b/", "c/"],

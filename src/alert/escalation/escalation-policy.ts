@@ -44,8 +44,8 @@ export interface EscalationOrder {
   /** Everybody in `stages`, in their order and without the loops. */
   readonly steps: readonly EscalationStep[];
   /**
-   * True if a person is paged in each of their stages, so that pages record their stage. It is false
-   * for the short form, which releases before 1.6.0 also run.
+   * True if a person is paged in each of their stages, so that pages record their stage. It is
+   * false for the short form.
    */
   readonly isCounted: boolean;
   /** The last handoff, or 0 if there was none. */

@@ -1,8 +1,8 @@
 /**
  * The stored and wire format of events.
  *
- * It has no `kind`, because older releases know none. Instead, `owedTo` marks a resend, and
- * `isReminder` a refresh or, together with `takenBy`, an acknowledgement.
+ * It has no `kind`. Instead, `owedTo` marks a resend, and `isReminder` a refresh or, together with
+ * `takenBy`, an acknowledgement.
  */
 
 import { fromBigInt, type Int64 } from "#lib/int64.ts";
@@ -31,7 +31,7 @@ export function encodeEvent(event: SingleEvent): EncodedEvent {
     : { ...event };
   encoded["kind"] = undefined;
   encoded["time"] = nanosText(time.ms, time.ns);
-  // Stored rows and older members use other names for these two properties.
+  // Stored rows and the wire use other names for these two properties.
   if (dataTime !== undefined) {
     encoded["dataTime"] = undefined;
     encoded["toldTime"] = nanosText(dataTime.ms, dataTime.ns);

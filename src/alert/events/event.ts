@@ -134,7 +134,7 @@ interface EventFields {
 interface SingleEventFields extends EventFields {
   /**
    * The hybrid clock timestamp and the member that raised the event. Both are absent for standalone
-   * members, local topics and older releases.
+   * members and local topics.
    */
   readonly raisedAt?: number;
   readonly raisedBy?: string;
@@ -170,8 +170,8 @@ interface SingleEventFields extends EventFields {
   /** In a silent recovery: the firing event, which keeps escalating. See `escalating.ts`. */
   readonly escalating?: Escalating;
   /**
-   * Set when a resend is requested, except by release 1.0.0 and older. The queue of `keep: all`
-   * keeps it between attempts.
+   * Set when a resend is requested, but a stored event may lack it. The queue of `keep: all` keeps
+   * it between attempts.
    */
   readonly resend?: Resend;
 }
@@ -215,31 +215,28 @@ export interface EventState {
   readonly message: string;
   readonly details: string;
   readonly time: Time;
-  /** See `RaisedEvent`. Absent in states from older releases. */
+  /** See `RaisedEvent`. */
   readonly dataTime?: Time;
   readonly duration: DurationNs;
   readonly level: Level;
   /** The event's hybrid clock timestamp, if it has one. */
   readonly raisedAt?: number;
   readonly raisedBy?: string;
-  /** The event's tags. Absent in states from older releases. */
+  /** The event's tags. A stored state may lack them, and any of the properties below. */
   readonly tags?: AlertEvent["tags"];
-  /** The ID of the task that raised the event. Absent in states from older releases. */
+  /** The ID of the task that raised the event. */
   readonly task?: string;
-  /** The measurement. Absent in states from older releases. */
+  /** The measurement. */
   readonly name?: string;
-  /** See `RaisedEvent`. Absent in states from older releases. */
+  /** See `RaisedEvent`. */
   readonly shownIn?: string;
-  /** The category, for inhibition. Absent if it is empty, and in states from older releases. */
+  /** The category, for inhibition. Absent if it is empty. */
   readonly category?: string;
-  /** Set when the alert node has `.noRecoveries()`; absent in states of earlier releases. */
+  /** Set when the alert node has `.noRecoveries()`. */
   readonly noRecoveries?: true;
   /** See `RaisedEvent`. */
   readonly escalating?: Escalating;
-  /**
-   * The alert's latest incident. Absent if there is none, if it begins with this event, or in
-   * states from older releases.
-   */
+  /** The alert's latest incident. Absent if there is none, or if it begins with this event. */
   readonly incident?: Incident;
   /** Only in routed topics, after the tags or the task of a firing alert have changed. */
   readonly origins?: readonly LabelOrigin[];

@@ -24,7 +24,7 @@ export const HEALTH_KINDS = [
 
 export type HealthKind = (typeof HEALTH_KINDS)[number];
 
-/** The daily summary. Older members resolve only the kinds that they know, so it has none of its own. */
+/** The daily summary. Its ID is stored, so it keeps the kind `rule`. */
 export const SUMMARY = { kind: "rule", name: "unreached:summary" } as const;
 export const SUMMARY_ID = `${SUMMARY.kind}:${SUMMARY.name}`;
 

@@ -94,7 +94,7 @@ export function beganEarlier(
 
 /**
  * Merges a peer's incident with the local one. If they can be the same incident, the earlier start
- * wins. A peer may have none, if it runs an older release or saw only the last event.
+ * wins. A peer may have none, if it saw only the last event.
  */
 export function joinedIncident(mine: Known | undefined, state: Known): Incident | undefined {
   const own = ownIncident(mine, state);
@@ -105,7 +105,7 @@ export function joinedIncident(mine: Known | undefined, state: Known): Incident 
     compareTimes(own.since, theirs.since) ||
     compareTimes(theirs.back ?? theirs.since, own.back ?? own.since);
   const [first, second] = order < 0 ? [own, theirs] : [theirs, own];
-  // An older release, or a member that was down, does not know which levels the alert has left.
+  // A member that was down does not know which levels the alert has left.
   const { since: _, back: __, over: ___, ...levels } = second;
   return { ...levels, ...first };
 }

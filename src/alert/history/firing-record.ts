@@ -22,8 +22,8 @@ export type RecordEntry = Pick<Action, "atMs" | "details" | "level" | "time" | "
 const SAME_FACT_MS = MINUTE_MS;
 
 /**
- * Returns the firing's actions, oldest first. Notifications to channels have no actions, and neither
- * has anything that a release before 1.6.0 did, so those come from the events' outcomes.
+ * Returns the firing's actions, oldest first. Notifications to channels have no actions, and
+ * neither has some stored history, so those come from the events' outcomes.
  */
 export function recordOf(firing: Recorded): readonly RecordEntry[] {
   const all = otherSends(firing);

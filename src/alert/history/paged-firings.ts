@@ -3,7 +3,7 @@
 import { OK } from "../level.ts";
 import { headOfLine, type LineHead } from "./line-head.ts";
 
-/** Releases without actions recorded a page only as the outcome of a person's handler. */
+/** Stored history without actions has a page only as the outcome of a person's handler. */
 const SENT_TO_PERSON = /^"send","(?!global:|former:)[^":]+:[^"]+","sent"/;
 /** One silence can cover thousands of alerts that nobody has looked at. */
 const SILENCED = /^"[^"]*","(un)?silenced"/;

@@ -122,7 +122,7 @@ export class HistorySummarizer {
     track.handledMs = level === OK ? undefined : (event.assignees?.[0]?.atMs ?? track.handledMs);
     if (level === OK) {
       const ended = { hasEnded: true, hasBegun: false, worst: previousLevel, message: "" };
-      // Releases before 1.5.0 stored the recovery of a posted alert at the alert's start.
+      // Stored history can have the recovery of a posted alert at the alert's start.
       const endMs = Math.min(effectiveTime(event).ms, track.endMs);
       Object.assign(track, { endMs, ...ended });
       if (taskName !== "") track.taskName = taskName;

@@ -8,7 +8,7 @@ export interface MessageIds {
   readonly buttons: string;
 }
 
-/** Release 1.4.0 reads only the first three words, which are the ID of a Slack thread. */
+/** Stored IDs may have only the first part, which is the ID of a Slack thread. */
 const SEPARATOR = " | ";
 
 export function decodeMessageIds(text = ""): MessageIds {

@@ -129,7 +129,7 @@ function findIn({ tags, fields, fieldTypes }: AlertEvent, name: string): Evaluat
   return { type: lambdaTypeOf(type), value: fieldValue(type, value) };
 }
 
-/** Infers a field's type, for events from older releases that do not include types. */
+/** Infers a field's type, for stored events that do not include types. */
 function typeOf(value: Exclude<FieldValue, null>): FieldType {
   if (typeof value === "string") return "string";
   if (typeof value === "boolean") return "boolean";

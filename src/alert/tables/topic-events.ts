@@ -31,10 +31,10 @@ const Row = Type.Object({
   toldTime: Type.Optional(nanoTime()),
   duration: convert(decimal(), fromBigInt),
   level: LevelSchema,
-  // Absent in rows from standalone members and older releases.
+  // Absent in rows from standalone members.
   raisedAt: Type.Optional(Type.Number()),
   raisedBy: Type.Optional(Text),
-  // Absent in rows from older releases.
+  // Stored rows may lack any of these.
   tags: Type.Optional(Tags),
   task: Type.Optional(Text),
   name: Type.Optional(Text),

@@ -7,7 +7,7 @@ import { SERVICE_DISABLED } from "#domain/api-error-texts.ts";
 import { OFF_HOURS_PREFIX } from "#domain/outcome-text.ts";
 
 export const ANOTHER_OWNER = "another owner";
-/** Only older releases write this reason. */
+/** Only stored history has this reason. */
 export const SUPERSEDED = "superseded";
 /** Followed by the silence's ID. */
 export const SILENCE_PREFIX = "silence ";

@@ -27,7 +27,10 @@ interface HostPort {
   readonly port: number;
 }
 
-/** Release 1.2.0 and mutual TLS need a separate port for RPC, this far above the cluster port. */
+/**
+ * Mutual TLS needs a separate port for RPC, this far above the cluster port. A 1.10.0 member
+ * advertises that port too.
+ */
 const RPC_PORT_OFFSET = 100;
 const CLUSTER_ADDRESS = "0.0.0.0:9094";
 const UNREACHABLE = "127.0.0.1:0";

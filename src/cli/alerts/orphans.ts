@@ -40,7 +40,7 @@ export async function resolveAlerts(
   report(context, response, lines);
 }
 
-/** Warns about the orphaned alerts of these tasks. Older servers do not report orphans. */
+/** Warns about the orphaned alerts of these tasks. Upstream does not report orphans. */
 export async function warnOfOrphansOfTasks(
   context: CommandContext,
   tasks: readonly string[],

@@ -4,8 +4,8 @@
  * Credentials come from the URL: `user:password@` becomes Basic authentication, and `?u=…&p=…` is
  * added to every request. The URL's path is the prefix under which a proxy serves the API.
  *
- * Responses have the types of this version's API. Upstream and older releases omit newer
- * properties, and upstream sends `null` for some empty lists, so commands default those.
+ * Responses have the types of this version's API. Upstream omits our additional properties and
+ * sends `null` for some empty lists, so commands default those.
  */
 
 import type { CallOptions } from "#api/client.ts";
@@ -172,7 +172,9 @@ export class ApiClient {
     return this.call(key, { params, query: { force }, body: { status: "enabled" } });
   }
 
-  /** Like `call`, but returns `undefined` for a 404. Older servers respond so to newer routes. */
+  /**
+   * Like `call`, but returns `undefined` for a 404. Upstream responds so to our additional routes.
+   */
   async find<K extends EndpointKey>(
     key: K,
     options: CallOptions<K>,
@@ -295,7 +297,7 @@ export class ApiClient {
   }
 
   /**
-   * Earlier releases ignored the URL's path, so scripts can have any. It is dropped if Kapacitor
+   * Scripts may pass a URL with a path that no proxy serves. The path is dropped if Kapacitor
    * itself does not know it. Another server's 404 keeps it, so that no credentials go elsewhere.
    */
   async #checkPrefix(): Promise<void> {
@@ -309,7 +311,7 @@ export class ApiClient {
     if (response?.status === 404 && response.headers.has(VERSION_HEADER)) this.#prefix = "";
   }
 
-  /** Older servers read IDs only from the path. */
+  /** Upstream reads IDs only from the path. */
   async #proxySafe(path: string): Promise<string> {
     const moved = moveSegmentsToQuery(path);
     if (moved === path) return path;
@@ -364,7 +366,7 @@ export class ApiClient {
   }
 }
 
-/** A lenient check, because older servers omit properties. Loading the schemas takes time. */
+/** A lenient check, because upstream omits properties. Loading the schemas takes time. */
 async function resemblesResponse(key: EndpointKey, value: unknown): Promise<boolean> {
   const { response, statuses }: Endpoint = (await import("#api/endpoints.ts")).endpoints[key];
   const expected: readonly string[] = response?.["required"] ?? [];

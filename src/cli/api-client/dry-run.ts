@@ -220,7 +220,7 @@ async function check(
 ): Promise<string> {
   const response = await call("POST /definitions/check", { body, query }).catch(
     (error: unknown) => {
-      // Older servers do not have the validation route.
+      // Upstream does not have the validation route.
       if (error instanceof ApiError && error.status === 404) return undefined;
       throw error;
     },

@@ -72,7 +72,7 @@ export async function applyOnce(
   failIfIncomplete(applied);
 }
 
-/** The server repeats its errors as advisories, for older clients. */
+/** The server repeats its errors as advisories. */
 function withoutErrors(applied: Applied): Applied {
   const { advisories = [], errors = [] } = applied;
   return { ...applied, advisories: advisories.filter((text) => !errors.includes(text)) };

@@ -33,7 +33,7 @@ export interface History {
   /** What the server remembers. */
   readonly applied: AppliedVersion | undefined;
   readonly directory: string;
-  /** The cluster or member that is exported, unless it is a backup or an older release. */
+  /** The cluster or member that is exported, unless it is a backup. */
   readonly source: string | undefined;
   /** True if the server has the definition, even if it belongs to another team. */
   readonly exists: boolean;

@@ -33,7 +33,7 @@ import type { FileChanges } from "./write-files.ts";
 export interface ExportSource {
   readonly definitions: readonly Definition[];
   readonly routes: ExportedRoutes | undefined;
-  /** Absent for a backup, and for a server before release 1.6.0. */
+  /** Absent for a backup. */
   readonly versions?: AppliedVersions | undefined;
   /** Absent for a backup. */
   readonly api?: ApiClient;
@@ -154,8 +154,8 @@ export async function planExport(
 const isTaken = (outcome: Outcome): boolean => ["write", "overwrite", "remove"].includes(outcome);
 
 /**
- * Without `merge-exports`, scripts rely on what releases up to 1.5.0 did: the server's change wins,
- * rotas get their `start`, only `wanted` rule files are rewritten, and nothing is removed.
+ * Without `merge-exports`, the server's change wins, rotas get their `start`, only `wanted` rule
+ * files are rewritten, and nothing is removed.
  */
 function preferServer(decided: ReadonlyMap<Pair, Decision>, wanted: ReadonlySet<string>): void {
   // The old name of a renamed rule is the exception, because it would page twice.
@@ -230,7 +230,7 @@ async function definitionChanges(
     if (!isTaken(decision.outcome) || !isInRuleFile(pair)) continue;
     // Half of a rename would page twice.
     if (conflicting.has(pair.ruleFile)) decision.outcome = "held";
-    // Earlier releases did not overwrite such a rule either.
+    // There is no version to compare with, so the file may have an edit that is not applied yet.
     else if (decision.outcome === "overwrite" && pair.local && !wanted.has(pair.ruleFile))
       decision.outcome = "differs";
   }

@@ -46,7 +46,7 @@ async function showTask(args: Parsed<typeof ARGS>, context: CommandContext) {
   // An error that stops the task is shown on the `Error:` line instead.
   const health = await fetchTaskHealth({ ...task, error: "" }, api);
   const notes = await fetchTaskNotes(task, api);
-  // Older servers do not know the route.
+  // Upstream does not know the route.
   const status =
     task.executing && args.replay === undefined
       ? await api.find("GET /rule-status", { query: { task: [id] } })

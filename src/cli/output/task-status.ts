@@ -15,7 +15,7 @@ export interface TaskHealth {
 /** `task` must include `stats`. Error messages are fetched only if the task has errors. */
 export async function fetchTaskHealth(task: ListedTask, api: ApiClient): Promise<TaskHealth> {
   if (taskHealthOf(task).text === "") return taskHealthOf(task);
-  // Older members do not know the route.
+  // Upstream does not know the route.
   return taskHealthOf(task, await api.find("GET /task-errors/:id", { params: { id: task.id } }));
 }
 

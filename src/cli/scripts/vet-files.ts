@@ -119,7 +119,7 @@ async function askServer(file: ScriptFile, { api }: CommandContext): Promise<Fin
       advisories: advisories.map(({ line, message }) => `${name}:${line}: ${message}`),
     };
   } catch (error) {
-    // Older servers lack the route, and read-only users may only fetch the functions.
+    // Upstream lacks the route, and read-only users may only fetch the functions.
     if (error instanceof ApiError && [403, 404].includes(error.status)) return nothing;
     throw error;
   }

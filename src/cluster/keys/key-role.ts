@@ -1,6 +1,6 @@
 /**
- * Advertises a member's public key as a pseudo-role, because all releases store and forward roles.
- * A member without the role cannot receive a generated cluster key.
+ * Advertises a member's public key as a pseudo-role. A member without the role cannot receive a
+ * generated cluster key.
  */
 
 const KEY_ROLE_PREFIX = "key=";

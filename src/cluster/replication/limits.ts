@@ -2,10 +2,7 @@
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 
-/**
- * Minimum tombstone retention. Releases up to 1.1.0 purge at this age, so checksums would differ
- * from theirs with another value.
- */
+/** Minimum tombstone retention. All members must use the same value, or their checksums differ. */
 export const TOMBSTONE_MS = 7 * DAY_MS;
 /** An edit this long after a deletion always wins. The margin of a day allows for clock skew. */
 export const RECREATED_AFTER_MS = TOMBSTONE_MS - DAY_MS;

@@ -284,7 +284,7 @@ export class RpcConnection {
     this.sendFrame(encodeRpcFrame({ kind: "ping", call: number, type: 0, deadlineMs: 0 }, ""));
   }
 
-  /** The pong carries our wall clock in Unix ms. Older releases neither send nor read it. */
+  /** The pong carries our wall clock in Unix ms. */
   #sendPong(call: number): void {
     const nowMs = encodePayload(this.#deps.clock.now().ms);
     this.sendFrame(encodeRpcFrame({ kind: "pong", call, type: 0, deadlineMs: 0 }, nowMs));

@@ -233,7 +233,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
 
   /**
    * Registers a listener for clock offset measurements, which arrive with the response to each
-   * ping. Older releases send none.
+   * ping.
    */
   onClock(listener: ClockListener): void {
     this.#clockListeners.push(listener);

@@ -1,8 +1,8 @@
 /**
  * Defaults the data paths to `data_dir`.
  *
- * Earlier releases kept the database and recordings in the home or working directory, regardless of
- * `data_dir`. Existing data in those locations is still used.
+ * An installation may have its database and recordings in the home or working directory, regardless
+ * of `data_dir`. Stored data in those locations is still used.
  */
 
 import { join } from "node:path";

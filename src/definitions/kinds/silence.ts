@@ -115,8 +115,8 @@ export function tagMatchers(given: unknown): readonly Matcher[] {
 }
 
 /**
- * Release 1.2.0 read `alertname` and `severity` as tags. Applying an unchanged file must not make
- * its silence mute more, so the labels count only once the file is edited.
+ * A stored silence may read `alertname` and `severity` as tags. Applying an unchanged file must not
+ * make its silence mute more, so the labels count only once the file is edited.
  */
 export function unlessStoredWithTags(
   actual: Definition | undefined,

@@ -154,7 +154,7 @@ export class Dispatcher {
     const { registry } = this.#context;
     const { deferrals, formers } = this.#deps;
     const handler = registry.findToSend(trigger.topic, handlerId);
-    // The turn of a single alert of a route's group is passed on to a member of release 1.1.0.
+    // A handler that sends the groups of a route takes no turn for a single alert.
     if (handler === undefined || handler.sendsRouteGroups) {
       this.#finish(ticket, { kind: "refused" });
       return;
@@ -524,7 +524,8 @@ function standingOf(
   { event, previousLevel }: Delivery<SingleEvent>,
 ): SingleEvent | undefined {
   if (record.refresh !== undefined) return record.refresh.event;
-  // If the record shows no notification, an older release or former owners may have sent one.
+  // If the record shows no notification, former owners may have sent one, or the stored rows may
+  // predate the log.
   const likely = identity.spec === undefined || event.level === OK ? previousLevel : OK;
   const standing = { ...event, level: record.sent?.level ?? likely };
   if (standing.level === OK) return undefined;

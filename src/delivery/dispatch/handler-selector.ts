@@ -327,7 +327,7 @@ export class HandlerSelector {
     if (!isWanted && mayBeDue) this.#deps.reconciler.wake(record);
   }
 
-  /** True if other owners, or an older release that did not record requests, may have sent the event. */
+  /** True if other owners may have sent the event, or the stored rows do not record its request. */
   #mayBeSent(record: LogRecord, handler: ActiveHandler, event: RaisedEvent): boolean {
     if (!this.#context.levels.mayBeSent(event)) return false;
     if (handler.escalation === undefined) return true;

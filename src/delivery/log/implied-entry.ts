@@ -1,4 +1,7 @@
-/** Adds to a completion what older releases leave out, so that the log merges only complete entries. */
+/**
+ * Adds to a completion what its short form leaves out, so that the log merges only complete
+ * entries.
+ */
 
 import type { Completion, LogEntry, Sent } from "#ownership/contract.ts";
 import type { LogRecord } from "./record.ts";
@@ -10,8 +13,8 @@ interface Known {
 }
 
 /**
- * A completion without an entry means that the event was sent as it was raised. Release 1.0.0 sends no
- * other kind, and later releases still use it as a short form.
+ * A completion without an entry means that the event was sent as it was raised. A 1.10.0 member
+ * sends this short form too.
  */
 export function impliedEntry(
   record: LogRecord,

@@ -29,7 +29,7 @@ export class DeletedAlerts {
     for (const [key, row] of buffer.stored(deletedAlerts)) {
       const { topic, state } = row.alert;
       this.#rows.set(key, row);
-      // An older release may have run in the meantime.
+      // A stored row is outdated if its topic has the alert again.
       if (topics.event(topic, state.id) === undefined) this.#mark(topic, state.id, true);
       else this.forget(topic, state.id);
     }

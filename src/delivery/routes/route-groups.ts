@@ -216,7 +216,7 @@ export class RouteGroups {
       for (const state of topics.loadedStates(topic)) placeAll(topic, state);
   }
 
-  /** Call when a record has learned of alerts from another member or an earlier release. */
+  /** Call when a record has learned of alerts from another member or from imported rows. */
   learned(record: GroupRecord): void {
     this.#unchecked.add(record);
     this.records.save(record);

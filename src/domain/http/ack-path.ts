@@ -16,7 +16,7 @@ export function keyAddress(ackUrl: string, { level, untilMs }: Heard): string {
   return `${ackUrl}${KEY_PATH}?heard=${level}-${Math.ceil(untilMs)}`;
 }
 
-/** Returns `undefined` for a call of a release before 1.6.0. */
+/** Returns `undefined` if the URL does not say what the person has heard. */
 export function heardIn(url: string): Heard | undefined {
   const [, level, untilMs] = /[?&]heard=(\d)-(\d+)$/.exec(url) ?? [];
   return level === undefined ? undefined : { level: Number(level), untilMs: Number(untilMs) };

@@ -253,8 +253,8 @@ export class AbsentSeries {
   }
 
   /**
-   * Tracks a firing alert found in a topic. Other tasks can publish to a named topic too, and older
-   * releases did not store the task, so the event ID has to match there.
+   * Tracks a firing alert found in a topic. Other tasks can publish to a named topic too, and a
+   * stored state may lack the task, so the event ID has to match there.
    */
   #track(state: EventState, isOwn: boolean): AlertGroup | undefined {
     const { task = this.#task } = state;

@@ -139,7 +139,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
 
   /**
    * Saves the ID template and topics, to detect on the next start that the script has changed them.
-   * This must be the last saved part, because older releases do not write it.
+   * This must be the last saved part, because stored snapshots may lack it.
    */
   namesPart(context: NodeContext): Required<Pick<SavedPart, "alert" | "load" | "moving" | "save">> {
     const { names } = this.#events;

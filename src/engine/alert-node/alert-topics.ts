@@ -219,7 +219,7 @@ export class AlertTopics {
       if (own !== undefined) this.#alerts.remember(this.#named, plain);
       else if (this.#own !== "") this.#alerts.remember(this.#own, { ...plain, ...this.#twin });
     } else if (named !== undefined && own !== undefined && own.shownIn !== this.#named) {
-      // State from an older release or script lacks the link to the named topic.
+      // A stored state, such as that of an earlier script, may lack the link to the named topic.
       this.#alerts.remember(this.#own, { ...own, ...this.#twin });
     }
     return own ?? named;

@@ -95,7 +95,7 @@ export class InhibitingGroups {
 
   /**
    * Saves the periods, because a backlog that was not acknowledged is written again after another
-   * restart. Release 1.0.0 tolerates only lists of text here.
+   * restart. The snapshot format has lists of text here.
    */
   savePeriods(out: SnapshotWriter): readonly (readonly string[])[] {
     return [...this.#history].flatMap(([alert, { periods }]) => {

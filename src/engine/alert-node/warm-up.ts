@@ -165,7 +165,7 @@ export class WarmUp {
     this.#groups.delete(known);
   }
 
-  /** The values are strings, because earlier releases read all lists beside this one as such. */
+  /** The values are strings, as in all lists beside this one in the snapshot format. */
   save(out: SnapshotWriter): readonly (readonly string[])[] {
     return [...this.#groups].map(([{ group }, progress]) => {
       const { fields, overruled, periodMs, results, sinceMs = "" } = progress;

@@ -22,7 +22,7 @@ export interface Match {
   readonly item: Item;
 }
 
-/** Releases before 1.3.0 need the index of a group with each batch, but do not use the group. */
+/** The snapshot format has the index of a group with each batch, which is not used. */
 const ROOT_GROUP = 0;
 
 export function copyEntry({ ms, ns, sets }: TimeEntry): TimeEntry {

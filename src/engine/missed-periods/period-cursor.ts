@@ -57,7 +57,7 @@ export class PeriodCursor {
   lastMs: number;
   /** The end of the last period that the restored state includes. Other members may be further. */
   restoredMs = 0;
-  /** The `resultSize` of the last period in the task's state. Unknown if 1.6.0 or older saved it. */
+  /** The `resultSize` of the last period in the task's state. A stored snapshot may lack it. */
   lastSize: number | undefined = 0;
   /** The shortest time that the query has taken. */
   quickestMs: number | undefined;

@@ -11,7 +11,7 @@ export type Span = [fromMs: number, toMs: number];
 
 const Float = Type.Number();
 
-/** Stored and sent to other members. Release 1.5.0 knows only `ms`, `ns` and `stoppedMs`. */
+/** Stored and sent to other members. A stored mark may have only `ms`, `ns` and `stoppedMs`. */
 export const PeriodMarkSchema = Type.Object({
   /** Nothing before this time is left to read. */
   ms: Float,

@@ -74,7 +74,7 @@ export const stats = defineNode<Options>({
     const ticker = new Stats(options, context);
     context.onStart(() => ticker.start());
     context.saved({ save: () => ticker.save(), load: (saved) => ticker.load(saved) });
-    // Saved as a separate part, which older releases ignore.
+    // A separate part, which stored snapshots may lack.
     context.saved({ save: () => ticker.saveTotal(), load: (saved) => ticker.loadTotal(saved) });
     ticker.followPartitions();
     return NOWHERE;

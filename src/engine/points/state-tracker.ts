@@ -129,7 +129,7 @@ export class StateTracker<S> extends ImmediateNode {
     const isMissing = lines.add(point, isBlank ? 1 : 0) !== 0;
     if (isMissing || !(lines.isSplit || lines.isRepeat)) this.#trackSkipped(group, lines);
     if (lines.isRepeat && lines.isFirst && !lines.isSplit) return true;
-    // A batch, or a snapshot of an earlier release, has a state before anything is known of its lines.
+    // A batch, or a stored snapshot, can have a state before anything is known of its lines.
     const mayBeSplit = known === undefined && this.#states.get(group) !== undefined;
     const isSkipped = isBlank && (lines.isSplit || mayBeSplit);
     lines.skipped = isSkipped ? point : undefined;

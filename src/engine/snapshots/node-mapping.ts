@@ -8,7 +8,7 @@ import type { NodeSignature } from "./node-signatures.ts";
 export interface MappedNode {
   /** The node's name without its number. */
   readonly kind: string;
-  /** Missing in the snapshots of releases before 1.3.0. */
+  /** Stored snapshots may lack it. */
   readonly signature: NodeSignature | undefined;
   /** An alert node's ID template and named topic. */
   readonly alert: string | undefined;
@@ -87,7 +87,7 @@ function hasSameInput(
   return storesCondition === true || old.input === signature.input;
 }
 
-/** Older snapshots have only `source`, which changes with every edit of a query. */
+/** A stored snapshot may have only `source`, which changes with every edit of a query. */
 function hasSameOrigin(old: NodeSignature, now: NodeSignature): boolean {
   if (old.origin !== undefined) return old.origin === now.origin;
   return now.isQueried === true || old.source === now.source;

@@ -15,9 +15,9 @@ export interface NodeSignature {
   readonly lineage: number;
   /** The measurements or queries that the data comes from. */
   readonly source: number;
-  /** The measurements that the data comes from, as far as known. Missing before release 1.4.0. */
+  /** The measurements that the data comes from, as far as known. Stored snapshots may lack it. */
   readonly origin?: number;
-  /** True if the data comes from a query. Missing before release 1.4.0. */
+  /** True if the data comes from a query. Stored snapshots may lack it. */
   readonly isQueried?: boolean;
   /** The methods of the ancestors that transform the data. */
   readonly input: number;

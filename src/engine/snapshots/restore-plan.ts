@@ -132,7 +132,7 @@ function describe(
 /** Strips the number from a node name: `alert2` becomes `alert`. */
 const kindOf = (name: string): string => name.replace(/\d+$/, "");
 
-/** The last part of an alert node. The first releases did not write it. */
+/** The last part of an alert node. Stored snapshots may lack it. */
 function alertNamesOf(name: string, node: SavedNode | undefined): readonly unknown[] | undefined {
   const last = kindOf(name) === "alert" ? node?.parts.at(-1) : undefined;
   return Array.isArray(last) && typeof last[2] === "string" ? last : undefined;

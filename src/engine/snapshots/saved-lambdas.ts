@@ -8,7 +8,7 @@ import type { LambdaState } from "#tick/lambda/state.ts";
 import { SnapshotError } from "./saved-values.ts";
 
 interface SavedContext {
-  /** Releases before 1.3.0 do not write it. */
+  /** Stored snapshots may lack it. */
   readonly key: unknown;
   readonly state: unknown;
 }

@@ -67,12 +67,12 @@ export const RuleStatus = Type.Object({
     failing: Count,
   }),
   examples: listOf(SeriesStatus),
-  /** The responses to `census`. Releases before 1.5.0 omit them. */
+  /** The responses to `census`. */
   digest: Type.Optional(Type.Number()),
   series: Type.Optional(listOf(Type.Number())),
-  /** The share of a core that the task has taken since its start. Releases before 1.5.0 omit it. */
+  /** The share of a core that the task has taken since its start. Absent at first. */
   cpuShare: Type.Optional(Type.Number()),
-  /** Added by `health/inputs/`. Releases before 1.5.0 omit it. */
+  /** Added by `health/inputs/`. */
   input: Type.Optional(InputStatus),
 });
 export type RuleStatus = Static<typeof RuleStatus>;

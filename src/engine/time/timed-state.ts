@@ -42,7 +42,7 @@ export class TimedState<S extends Timed> {
     this.#isStream = context.input === "stream";
     this.#services = context.services;
     this.#states = context.groupState(codec);
-    // Releases before 1.4.0 ignore this second state.
+    // Stored snapshots may lack this second state.
     this.#suspicions = context.groupState({
       isDisposable: true,
       release: ({ before }) => this.#release(before),

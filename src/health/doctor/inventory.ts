@@ -15,11 +15,14 @@ import { UserInventory, userProblems } from "./user-findings.ts";
 
 const Names = listOf(Text, INVENTORY_MAX);
 
-/** A member's inventory. It is only sent between members; users see the resulting findings. */
+/**
+ * A member's inventory. It is only sent between members; users see the resulting findings. It is
+ * read leniently, so that the doctor can name a member whose release is too old.
+ */
 export const Inventory = Type.Object({
   /** Enabled local tasks. Absent if there are too many to compare. */
   tasks: Type.Optional(Names),
-  /** A checksum of the definition of each of `tasks`. Older releases omit this. */
+  /** A checksum of the definition of each of `tasks`. */
   taskSums: Type.Optional(mapOf(Text)),
   /** The local templates, each with a checksum of its script. Absent if there are too many. */
   templates: Type.Optional(mapOf(Text)),
@@ -44,9 +47,7 @@ export const Inventory = Type.Object({
    * The errors for which the last reload rejected the configuration file. Absent if there are none.
    */
   mistakes: Type.Optional(Names),
-  /**
-   * InfluxDB servers that cannot send their writes here by subscription. Older releases omit this.
-   */
+  /** InfluxDB servers that cannot send their writes here by subscription. */
   silent: Type.Optional(Names),
   /** Set if the member was removed from its cluster and sends no alerts. */
   aside: Marker,
@@ -65,11 +66,9 @@ export const Inventory = Type.Object({
   protocolMismatches: Type.Optional(Names),
   /** Authentication is on, and there is no administrator yet; absent otherwise. */
   lacksAdmin: Marker,
-  /** Older releases omit this. */
   users: Type.Optional(UserInventory),
-  /** Older releases omit this. */
   setup: Type.Optional(SetupInventory),
-  /** The paging settings that differ from those of a restored backup. Older releases omit this. */
+  /** The paging settings that differ from those of a restored backup. */
   changedSinceBackup: Type.Optional(Names),
   /** The missing setting that prevents acknowledging by keypress in a phone call. */
   keyless: Type.Optional(Text),
@@ -82,7 +81,7 @@ interface Member {
   readonly inventory: Inventory;
 }
 
-/** Members without an inventory, such as older releases, are not included. */
+/** Members without an inventory are not included. */
 export function inventoryProblems(members: readonly Member[]): readonly Problem[] {
   return [
     ...missing(members, "task", ({ tasks }) => tasks, TASK_HINT),

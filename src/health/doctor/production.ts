@@ -101,7 +101,6 @@ export const SetupInventory = Type.Object({
   backupMs: Type.Optional(Type.Number()),
   /** The API listens on the network without authentication. */
   isOpen: Type.Optional(Type.Boolean()),
-  /** Releases before 1.9.0 omit it. */
   status: Type.Optional(MemberStatus),
 });
 export type SetupInventory = Static<typeof SetupInventory>;
@@ -127,7 +126,7 @@ export function setupInventory(setup: MemberSetup): SetupInventory {
 
 interface Member {
   readonly name: string;
-  /** Absent if the member did not respond, or runs an older release. */
+  /** Absent if the member did not respond. */
   readonly setup: SetupInventory | undefined;
 }
 

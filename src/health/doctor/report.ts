@@ -53,7 +53,7 @@ export const MemberFacts = Type.Object({
   id: Text,
   clusterId: Text,
   version: Text,
-  /** The commit that the member was built from. Older releases omit it. */
+  /** The commit that the member was built from. */
   build: Type.Optional(Text),
   protocolMin: Count,
   protocolMax: Count,
@@ -83,11 +83,10 @@ export interface MemberReport {
   readonly clocks: readonly ClockOffset[];
   /** The facts that other members returned when this member called them. */
   readonly heard: readonly MemberFacts[];
-  /** Absent from older members. */
   readonly holdings?: Inventory;
-  /** Absent from older members, and if the audit timed out. */
+  /** Absent if the audit timed out. */
   readonly delivery?: DeliveryAudit | undefined;
-  /** The longest stall of the member's event loop during the checks. Absent from older members. */
+  /** The longest stall of the member's event loop during the checks. */
   readonly stallMs?: number;
 }
 

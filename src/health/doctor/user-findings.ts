@@ -49,7 +49,7 @@ interface Member {
 
 type SharingMember = NonNullable<UserInventory["shared"]> & { readonly name: string };
 
-/** There are none while a member runs an older release, because they could not be settled yet. */
+/** Finds nothing unless all members have reported their users. */
 export function userProblems(members: readonly Member[]): readonly Problem[] {
   const known = members.flatMap(({ name, inventory: { users } }) =>
     users ? { name, ...users } : [],

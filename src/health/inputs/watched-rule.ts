@@ -311,7 +311,7 @@ function inherit(inputs: readonly WatchedInput[], before: readonly InputHistory[
     const lost = left.find((one) => one.cause !== "" && kindOf(one.key) === kindOf(key));
     if (lost === undefined) take(input, kindOf);
     else input.history = { ...lost, key };
-    // Release 1.5.0 stored no reason for PromQL, and has other keys for an unchanged query.
+    // A stored history without a reason may have another key, although its query is unchanged.
     input.isEdited = Boolean(lost?.reason);
   }
 }

@@ -68,7 +68,9 @@ function errorOf(parameters: URLSearchParams, nowMs: number): string {
   }
 }
 
-/** Release 1.2.0 accepted these mistakes, so they are not errors. */
+/**
+ * These mistakes are not errors, because a rejected check-in would make its job count as missed.
+ */
 function warningOf(all: URLSearchParams, isBodyIgnored: boolean): string {
   // `u` and `p` are credentials.
   const other = [...all.keys()].find((name) => ![...NAMES, "u", "p"].includes(name))?.slice(0, 40);

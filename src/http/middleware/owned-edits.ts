@@ -64,7 +64,7 @@ export async function editOwned<T>(
   if (owner === undefined && !isFromUi) return edit();
 
   const before = await read(from);
-  // An older release deletes a definition without its owner, who must not get the next one.
+  // The stored owner of a deleted definition must not get the next one with that name.
   if ((await read(to)) === undefined) await owners.assign(to, undefined);
   warn((before && owners.undoWarning(before)) ?? "");
   const result = await edit();

@@ -246,7 +246,7 @@ async function subjectsOf(definitions: readonly Definition[], services: Uses): P
   return { tasks, handlers, definitions };
 }
 
-/** They are not among the warnings, on which older clients would fail `-strict`. */
+/** They are not among the warnings, which fail `-strict`. */
 async function scriptNotes({ tasks }: Subjects, { clock, language }: Uses) {
   const notes: string[] = [];
   await new TimeSlice(clock).each(tasks, (task) => {

@@ -51,7 +51,7 @@ const FIELDS: Fields<StoredRecording, Omit<Recording, "partition">> = {
   link: (row) => link(`/recordings/${pathPart(row.id)}`),
   id: (row) => row.id,
   type: (row) => row.type,
-  // Release 0ee3ea4 stored −1 for a recording without a file.
+  // A stored row can have −1 for a recording without a file.
   size: (row) => Math.max(0, row.size),
   date: (row) => row.date,
   error: (row) => row.error,

@@ -105,7 +105,7 @@ export const tasks = [
       const update = restart ? "updateAndRestart" : "update";
       const task = await services.tasks[update](id, change, checkOf(call));
       const response = await savedResponse(call, task, services);
-      // Without this header, clients assume an older server and restart the task themselves.
+      // Without this header, the CLI assumes an upstream server and restarts the task itself.
       if (restart) response.headers.set("X-Kapacitor-Restarted", "true");
       return response;
     },

@@ -5,7 +5,7 @@ import { hadBegun } from "#alert/events/incident.ts";
 import { type FiringAlert, notificationsOf, type OpenView } from "./ack-view.ts";
 
 /**
- * `key` names the message's stored alerts. Without them, as for a message of release 1.8.0, the button
+ * `key` names the message's stored alerts. Without them, as for some stored messages, the button
  * covers the alerts that its handler has sent according to the notification log.
  */
 export async function shownAlerts(

@@ -14,7 +14,7 @@ const CalendarLink = Type.Object({
   /** ID of the rota. */
   rota: Text,
   token: Text,
-  /** The user who created the link. Empty without authentication, absent in older links. */
+  /** The user who created the link. Empty without authentication. Stored links may lack it. */
   issuedTo: Type.Optional(Text),
 });
 export type CalendarLink = Static<typeof CalendarLink>;

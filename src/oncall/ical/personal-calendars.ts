@@ -10,7 +10,7 @@ import { newCalendarToken } from "./calendar-links.ts";
 
 const PersonalCalendar = Type.Object({
   person: Text,
-  /** See `PersonRecord`. An older release deletes a person without their links. */
+  /** See `PersonRecord`. A stored link can outlive its person. */
   generation: Integer,
   /** Empty for the person's shifts in all rotas. */
   rota: Text,

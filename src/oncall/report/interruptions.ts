@@ -38,7 +38,7 @@ export interface PersonNotification {
   readonly isUndelivered?: true;
 }
 
-/** The ID and the recorded name of whoever acted. A release before 1.6.0 recorded neither. */
+/** The ID and the recorded name of whoever acted. Stored history may have neither. */
 export type Actor = Pick<ActionDetails, "name" | "who">;
 
 export interface Note extends Actor {
@@ -216,7 +216,7 @@ function assigneesSince(
     ({ atMs, verb }) =>
       atMs < page.atMs && ["acknowledged", "unacknowledged", "lapsed"].includes(verb),
   );
-  // The releases that recorded no contact method did not record the end of an acknowledgement.
+  // Stored history without contact methods also lacks the end of an acknowledgement.
   const held = before && page.details.kind !== undefined ? assigneesIn([before]) : [];
   return [
     ...held.map((one) => ({ ...one, isKept: true as const })),

@@ -161,7 +161,7 @@ const rotasOf = ({ options }: HandlerSpec): readonly string[] => targetsOf(steps
 
 /**
  * Maps pages to people: `night:anna` is Anna's first contact method, and `night:anna:2` her second.
- * A page from a release before 1.6.0 has only this ID, so today's handlers and people decide.
+ * A stored page may have only this ID, so today's handlers and people decide.
  */
 function personsOf(
   specs: readonly HandlerSpec[],

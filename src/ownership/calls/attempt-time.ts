@@ -1,6 +1,6 @@
 /**
  * Encodes a resend's attempt in its timestamp. That is the only form on the wire and on disk,
- * because members up to release 1.3.0 know no other, and a completion has only the timestamp.
+ * because a completion has only the timestamp.
  *
  * The timestamp is the data's, moved forward in steps of a few nanoseconds. An odd number of these
  * *moves* is a deferred event, an even number is a repeat, and each further attempt adds two. The

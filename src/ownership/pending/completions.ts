@@ -80,7 +80,7 @@ export class Completions {
   merge(entry: CompletionEntry): boolean {
     const known = this.last(entry.topic, entry.id, entry.handler);
     if (known !== undefined && compareStamps(entry.stamp, known.stamp) === 0) {
-      // Older releases forward a completion without its log entry.
+      // A completion may come in its short form, without its log entry.
       const by = entry.by < known.by ? entry.by : known.by;
       const logEntry = known.entry ?? entry.entry;
       if (by === known.by && logEntry === known.entry) return false;

@@ -1,11 +1,11 @@
-/** The item `attempt` of a log entry, which is all that release 1.6.0 knows about a page. */
+/** The item `attempt` of a log entry, which a 1.10.0 member sends and reads. */
 
 import type { Static } from "@sinclair/typebox";
 import { Count, tuple } from "#lib/decoder.ts";
 
 export const Attempt = tuple({ stage: Count, atMs: Count });
 
-/** Release 1.6.0 rejects null in place of `attempt`, so this names a stage that cannot exist. */
+/** The item cannot be null, so this names a stage that cannot exist. */
 const NO_ATTEMPT = [10, 0];
 
 export function encodeAttempt(stage: number | undefined, atMs: number): number[] {

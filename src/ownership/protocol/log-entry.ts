@@ -32,7 +32,7 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
   ];
   const marks =
     sent.isNotice || sent.ackMs ? [sent.isNotice ? 1 : 0, whole(sent.ackMs ?? 0)] : undefined;
-  // Older releases reject null in place of `follows`, and `BEFORE_ALL` means the same to them.
+  // `follows` cannot be null on the wire, so `BEFORE_ALL` stands for none.
   if (messageId !== undefined || page !== undefined || marks) {
     items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
     if (marks) items.push(...encodePage(page ?? NO_PAGE), ...marks);
@@ -136,8 +136,8 @@ export const readLogEntry = decoder<LogEntry>(LogEntrySchema);
 export const LogEntries = Type.Optional(listOf(nullable(LogEntrySchema)));
 
 /**
- * Encodes the log entries of messages or completions as a parallel array, because older releases
- * reject longer messages but ignore unknown keys. Returns `undefined` if no item has an entry.
+ * Encodes the log entries of messages or completions as a parallel array, which is where a 1.10.0
+ * member reads them. Returns `undefined` if no item has an entry.
  */
 export function encodeLogEntries(items: readonly object[]) {
   const entryOf = (item: { entry?: LogEntry | undefined }) =>

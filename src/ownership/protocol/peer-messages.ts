@@ -38,7 +38,7 @@ export interface HoldMessage extends SendQueueId {
   readonly kind: "hold";
   /** True if the request has not started, because it waits for other sends or a log sync. */
   readonly queued?: true;
-  /** The receiver's rate limit. Older releases omit it. */
+  /** The receiver's rate limit, if it has one. */
   readonly rate?: ReceiverRate;
 }
 

@@ -14,8 +14,8 @@ import { entryBytes, isZip, openZip } from "./zip-file.ts";
 export type QueryBatches = AsyncIterable<RecordedBatch>;
 
 /**
- * An archive comment that means entry 0 belongs to the last query, as in upstream's archives.
- * Release 0ee3ea4 started with the first query and wrote no comment.
+ * An archive comment that means entry 0 belongs to the last query, as in upstream's archives. A
+ * stored recording without the comment starts with the first query.
  */
 export const FROM_LAST_QUERY = "entries count from the query declared last";
 

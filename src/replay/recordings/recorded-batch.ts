@@ -4,7 +4,7 @@
  * `{"name", "tmax", "byname", "tags", "points": [{"fields", "tags", "time"}]}`
  *
  * `{"answered": true, "tmax"}` marks the end of a complete query result, which resolves the alerts
- * of missing series. Older releases and upstream skip it as an empty batch.
+ * of missing series. Upstream skips it as an empty batch.
  */
 
 import { errorMessage } from "#lib/errors.ts";

@@ -72,7 +72,9 @@ export function hasSecrets(source: ConfigSource): boolean {
   return exportedText(source, { id: "", key: "" }) !== withoutOrigin(source.text);
 }
 
-/** Call it before the routes are replaced. An older release may have exported them without a record. */
+/**
+ * Call it before the routes are replaced. Stored routes may have been exported without a record.
+ */
 export async function rememberCurrentRoutes(
   team: string | undefined,
   services: Uses,

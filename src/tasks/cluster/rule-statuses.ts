@@ -24,7 +24,7 @@ export interface RuleStatusDeps {
   isDivided(task: string): boolean;
 }
 
-/** Members that do not respond, or run a release before 1.4.0, are left out. */
+/** Members that do not respond are left out. */
 export async function ruleStatusEverywhere(
   query: StatusQuery,
   deps: RuleStatusDeps,

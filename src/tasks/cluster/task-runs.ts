@@ -32,7 +32,7 @@ export const readRuns = jsonReader(listOf(TaskRun));
 
 export interface MemberRuns {
   readonly member: TaskMember;
-  /** `undefined` if the member did not respond or runs an older release. */
+  /** `undefined` if the member did not respond. */
   readonly runs: readonly TaskRun[] | undefined;
 }
 

@@ -10,7 +10,7 @@ export class StoredSegments {
   readonly #store: Store;
   /** The keys of each task's segments, including those written ahead of their snapshot. */
   readonly #owned = new Map<string, Set<number>>();
-  /** Left by a kill during a save, or by an older release that replaced their snapshot. */
+  /** Left by a kill during a save. */
   readonly #orphans: Set<number>;
   #lastKey = 0;
 

@@ -25,10 +25,7 @@ type Functions = ReadonlyMap<string, FunctionSpec>;
 type Check = (typing: Typing) => void;
 
 /** Returns an error message if the condition fails for all possible types of its references. */
-export function problemForAllTypes(
-  root: Expression,
-  functions: Functions,
-): string | undefined {
+export function problemForAllTypes(root: Expression, functions: Functions): string | undefined {
   const problemIn = (check: Check): string | undefined => problemOf(functions, TYPES, check);
   return problemIn((typing) => checkCondition(root, typing)) ?? problemInside(root, problemIn);
 }

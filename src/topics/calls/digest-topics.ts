@@ -23,7 +23,7 @@ const DigestResponse = Type.Object({
   topics: listOf(TopicDigest, TOPICS_MAX),
   /** The number of collected events for each entry of `topics`. Absent if unknown. */
   collected: Type.Optional(listOf(Count, TOPICS_MAX)),
-  /** On the first page. See `restored-disk.ts`. Releases before 1.9.0 omit it. */
+  /** On the first page. See `restored-disk.ts`. */
   marks: Type.Optional(listOf(DiskMark, DISK_MARKS_MAX)),
   /** Cursor for the next page. Empty on the last page. */
   next: Text,

@@ -29,10 +29,7 @@ const SyncTopicRequest = Type.Object({
   topic: Text,
   /** One checksum per bucket, or an empty string for an empty bucket. */
   buckets: listOf(Text, BUCKETS),
-  /**
-   * Checksums of smaller buckets, on the first page of a large topic. They replace `buckets`, except
-   * for release 1.0.0 and earlier.
-   */
+  /** Checksums of smaller buckets, on the first page of a large topic. They replace `buckets`. */
   fine: Type.Optional(FineChecksums),
   /** Cursor: the previous page's `next`, or empty for the first page. */
   after: Text,

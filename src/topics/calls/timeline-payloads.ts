@@ -42,8 +42,8 @@ export function encodeTimeline([id, { changes, handlers }]: readonly [string, Al
 const STEPS = ["next", "spared"] as const;
 
 /**
- * Encodes planned notifications by event ID. They are sent in separate properties because older
- * releases expect a timeline to have exactly three items.
+ * Encodes planned notifications by event ID. They are sent in separate properties beside the
+ * timelines, which is where a 1.10.0 member reads them.
  */
 export function encodePlanned(
   timelines: ReadonlyMap<string, AlertTimeline> | undefined,

@@ -44,8 +44,8 @@ function encodeRaised({ raisedAt, raisedBy }: EventState) {
 }
 
 /**
- * Encodes the optional properties of states as parallel arrays. They are kept outside the state
- * tuples because older releases neither send nor accept them there.
+ * Encodes the optional properties of states as parallel arrays. A 1.10.0 member sends and reads
+ * them there, outside the state tuples.
  */
 export function encodeExtras(states: readonly EventState[]): Wire<TObject<typeof EXTRAS>> {
   const hasTags = states.some(({ tags }) => tags !== undefined);

@@ -13,7 +13,7 @@ import { defineCall, Nothing } from "../../rpc/define-call.ts";
 /** Records that the sender has created or changed. */
 export interface RecordPush<Change> {
   readonly records: readonly Change[];
-  /** The sender's wall clock in ms. Older releases omit it. */
+  /** The sender's wall clock in ms. A page without records may omit it. */
   readonly now?: number | undefined;
 }
 

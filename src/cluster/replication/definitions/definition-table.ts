@@ -206,8 +206,8 @@ export class DefinitionTable<V> {
 
 function supersedes<V>(other: Definition<V>, mine: Definition<V>): boolean {
   const order = compareVersions(other.version, mine.version);
-  // Releases up to 1.1.0 advance the time of a tombstone that arrives late. Members must agree on
-  // that time to archive it together.
+  // Stored copies of a tombstone can differ in their time. Members must agree on that time to
+  // archive it together.
   if (order === 0) return other.value === null && other.at > mine.at;
   return order > 0 || isRecreated(other, mine);
 }

@@ -2,8 +2,8 @@
  * Replicates shared records of many kinds in one table.
  *
  * Records are opaque to replication. A new kind therefore needs no RPC call or table of its own,
- * and older releases store and forward kinds that they do not know. Versions are hybrid clock
- * timestamps, so the later edit wins, and an edit always wins over those that its author had seen.
+ * and members store and forward kinds that they do not know. Versions are hybrid clock timestamps,
+ * so the later edit wins, and an edit always wins over those that its author had seen.
  */
 
 import { within } from "#lib/clock.ts";

@@ -1,8 +1,8 @@
 /**
  * Replicates shared records. `lib/shared-records.ts` explains how to declare a kind.
  *
- * Secret kinds have a table and RPC calls of their own. Older releases forward every record that
- * they receive, over any connection, so they must never receive a secret one.
+ * Secret kinds have a table and RPC calls of their own. Other records are forwarded over any
+ * connection, including one that is not encrypted.
  */
 
 import type { Fields, SharedRecord, SharedTable } from "#lib/shared-records.ts";

@@ -144,7 +144,7 @@ export class MessageUpdates {
     });
   }
 
-  /** Release 1.4.0 stored only the IDs of its messages. They need no edit until their state changes. */
+  /** Some stored messages have only their IDs. They need no edit until their state changes. */
   #adoptStoredMessages(): void {
     const known = new Set(this.#messages.values());
     this.#readListings(this.#handlers());

@@ -255,7 +255,7 @@ export function definitionOf(handler: ActiveHandler): StoredDefinition | undefin
   const person = escalation?.onCall?.person;
   if (checked?.kind.external === true && person !== undefined) {
     const method = encodeJson({ id, topic, kind, match: "", options: spec?.options ?? null });
-    // With `sharesIncidents`, an older release also waits until the alert resolves.
+    // With `sharesIncidents`, the former receiver waits until the alert resolves.
     return { key, spec: method, person, sharesIncidents: true };
   }
   if (checked?.kind.external !== true || checked.routed) return undefined;

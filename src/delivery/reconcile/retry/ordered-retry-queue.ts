@@ -304,8 +304,8 @@ export class OrderedRetryQueue {
     if (queue.length === 0) return undefined;
     const known = this.#table.get(rowOf(event, handler));
     if (known !== undefined || event.resend !== undefined) return known;
-    // Older releases do not include the original time in a resend, which is only slightly later
-    // than its original. Look for the closest earlier entry with the same level.
+    // A stored resend may lack the original time, but is only slightly later than its original.
+    // Look for the closest earlier entry with the same level.
     for (let at = indexAfter(queue, event) - 1; at >= 0; at--) {
       const entry = queue[at];
       if (entry === undefined) break;
