@@ -145,7 +145,7 @@ test("the wire format of peer messages does not change", () => {
   }
 });
 
-test("the retry count in a message from an older release is ignored", () => {
+test("the unused retry count in a message is ignored", () => {
   const said = `["pass",${EVENT},["h"],["00000000-0000-0000-0000-000000000001"],2,[]]`;
   const read = {
     kind: "pass",

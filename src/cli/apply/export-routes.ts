@@ -86,8 +86,8 @@ export function routeFiles(
 const isInside = (path: string): boolean => !isAbsolute(path) && !/(^|[/\\])\.|\\/.test(path);
 
 /**
- * Adds the list of route files that the server keeps for the CLI of release 1.5.0. It reaches back
- * to before an upgrade, and only the server can compute it for files with references to secrets.
+ * Adds the list of route files that the server keeps. It can reach further back than the applied
+ * versions, and only the server can compute it for files with references to secrets.
  */
 export function withKnownRoutes(
   { id }: RouteFile,

@@ -13,7 +13,7 @@ import { DEDUP_WINDOW_MS, DEDUP_WRITES_MAX } from "../limits.ts";
 /** The subscription that delivered a write. */
 export type Route = "usual" | "stand-in";
 
-/** The query parameter that marks a stand-in subscription. Older releases ignore it. */
+/** The query parameter that marks a stand-in subscription. */
 export const STAND_IN = "via=stand-in";
 
 /** Returns the route of a write from its query string. */

@@ -14,7 +14,7 @@ import { sharedRecord } from "#lib/shared-records.ts";
 interface KnownVersions {
   readonly routes: string;
   readonly versions: readonly string[];
-  /** When the list began. Release 1.5.0 did not store it, so its last edit stands in. */
+  /** When the list began. A stored record may lack it, and its last edit then stands in. */
   readonly sinceMs?: number;
 }
 

@@ -1,7 +1,6 @@
 /**
- * Upgrades from release 1.1.0, and rollbacks to it. That release has a record and a turn for each alert
- * of a group. While one of its members owns the topic, that member sends, and the others follow its
- * completions. A group may be repeated once, but no recovery is lost.
+ * Converts the stored records of single routed alerts, which 1.10.0 writes at shutdown, to those of
+ * their groups. A group may be repeated once, but no recovery is lost.
  */
 
 import { RULES_TOPIC } from "#alert/events/event.ts";
@@ -60,7 +59,7 @@ function nextFlushMs(
   return entry.sentMs + Math.max(1, Math.ceil(dueMs / groupIntervalMs)) * groupIntervalMs;
 }
 
-/** In that release, `sent.receiver` is the group's ID. */
+/** In the record of a single alert, `sent.receiver` is the group's ID. */
 function importEntry(
   record: GroupRecord,
   id: string,
