@@ -31,5 +31,11 @@ test("the daemon loads only the packages that every server needs", () => {
   const files = loadedWith(join(import.meta.dir, "../../../src/daemon/daemon.ts"));
   const packages = files.flatMap((file) => /.*\/node_modules\/([^/]+)/.exec(file)?.[1] ?? []);
   expect(files.length).toBeGreaterThan(500);
-  expect([...new Set(packages)].sort()).toEqual(["@bufbuild", "@sinclair", "smol-toml"]);
+  expect([...new Set(packages)].sort()).toEqual([
+    "@bufbuild",
+    "@sinclair",
+    "damerau-levenshtein",
+    "smol-toml",
+    "tinyqueue",
+  ]);
 });
