@@ -13,7 +13,7 @@ const PEOPLE = 4;
 const SETTLE_MS = 10_000;
 /** Long enough to include a sweep of the notification log. */
 const IDLE_MS = 60_000;
-const CONFIG = '[alert]\n  route-topics = ["*"]\n  task-topics = true\n';
+const CONFIG = '[alert]\n  route-topics = ["*"]\n';
 
 export async function benchTeams(teams: number): Promise<void> {
   await using receiver = await Receiver.start();

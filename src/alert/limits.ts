@@ -157,8 +157,8 @@ export const FIRST_CLEANUP_MS = 60_000;
 /** Older points count as a backfill. Their alerts wait for each delay in real time. */
 export const OVERDUE_AGE_MAX_MS = 60 * 60 * 1000;
 
-/** With `expire-stale-acks`: how long a reassignment waits for an answer. */
+/** How long a reassignment waits for an answer. */
 export const REASSIGNMENT_ANSWER_MS = 15 * 60 * 1000;
 
-/** With `expire-stale-acks`: another failure of a job ends an acknowledgement of this age. */
+/** Another failure of a job ends an acknowledgement of this age. */
 export const ACK_OF_FAILED_JOB_MS = 12 * 60 * 60 * 1000;

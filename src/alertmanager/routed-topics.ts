@@ -1,5 +1,6 @@
 /** Decides which topics go through the routes, and with which labels. */
 
+import type { EventState } from "#alert/events/event.ts";
 import { fullLabelsOf, type Labelled } from "#alert/events/full-labels.ts";
 import type { Labels } from "#alert/events/group-notification.ts";
 import { isFromPrometheus } from "#alert/message/alert-view.ts";
@@ -7,32 +8,48 @@ import { isInlineTopicId, PAGES_TOPIC, RULES_TOPIC } from "#alert/topics/topic-t
 import { TEAM_LABEL, withinTeam } from "#domain/teams.ts";
 import { compileGlob } from "#lib/glob.ts";
 
-export type Routable = Labelled;
+export type Routable = Labelled & Pick<EventState, "isUntaken">;
+
+export interface RoutedTopicsDeps {
+  isReserved?(topic: string): boolean;
+  isTaskWithoutTeam?(id: string): boolean;
+  /** True if handlers of the topic, or global receivers, take its new alerts. */
+  isTaken?(topic: string): boolean;
+}
 
 export class RoutedTopics {
   readonly patterns: readonly string[];
   readonly #globs: readonly ((topic: string) => boolean)[];
-  readonly #isReserved: (topic: string) => boolean;
-  readonly #isTaskWithoutTeam: (id: string) => boolean;
+  readonly #deps: RoutedTopicsDeps;
 
-  /** `patterns` is `[alert] route-topics`. No pattern selects a reserved topic. */
-  constructor(
-    patterns: readonly string[],
-    isReserved = (_topic: string) => false,
-    isTaskWithoutTeam = (_id: string) => false,
-  ) {
-    this.#isTaskWithoutTeam = isTaskWithoutTeam;
+  /** `patterns` is `[alert] route-topics`. Without patterns, the alerts that nothing takes are routed. */
+  constructor(patterns: readonly string[], deps: RoutedTopicsDeps = {}) {
     this.patterns = patterns.filter(Boolean);
     this.#globs = this.patterns.map((pattern) => compileGlob(pattern));
-    this.#isReserved = (topic) => topic === PAGES_TOPIC || isReserved(topic);
+    this.#deps = deps;
   }
 
   get isConfigured(): boolean {
     return this.#globs.length > 0;
   }
 
-  has(topic: string): boolean {
-    return topic === RULES_TOPIC || this.#selects(topic);
+  /** True if the routes get new alerts of the topic, unless their script takes them. */
+  has(topic: string, isTaken = this.#deps.isTaken): boolean {
+    if (topic === RULES_TOPIC || this.#selects(topic)) return true;
+    return this.#takesUntaken(topic) && isTaken?.(topic) !== true;
+  }
+
+  routes(topic: string, { isUntaken }: Pick<Routable, "isUntaken">): boolean {
+    return (
+      topic === RULES_TOPIC ||
+      this.#selects(topic) ||
+      (isUntaken === true && this.#takesUntaken(topic))
+    );
+  }
+
+  /** Marks an imagined alert as a real one would be, if its script does not take it. */
+  sample<T extends Routable>(topic: string, alert: T, isTakenByScript = false): T {
+    return !isTakenByScript && this.has(topic) ? { ...alert, isUntaken: true } : alert;
   }
 
   /**
@@ -43,8 +60,9 @@ export class RoutedTopics {
     return topic !== RULES_TOPIC || (!isFromPrometheus(topic, alert) && this.#selects(topic));
   }
 
-  /** Returns the labels by which an alert of a routed topic is routed while it has this level. */
+  /** Returns the labels by which an alert is routed at this level, or `undefined` if it is not. */
   labelsOf(topic: string, alert: Routable, level = alert.level): Labels | undefined {
+    if (!this.routes(topic, alert)) return undefined;
     return this.hasLevelLabels(topic, alert) ? fullLabelsOf(topic, alert, level) : alert.tags;
   }
 
@@ -52,13 +70,21 @@ export class RoutedTopics {
   ruleTeamOf({ id, tags, task }: Routable): string | undefined {
     const team = tags?.[TEAM_LABEL];
     if (!team || !task || !id.startsWith(withinTeam(team, ""))) return undefined;
-    return this.#isTaskWithoutTeam(task) ? undefined : team;
+    return this.#deps.isTaskWithoutTeam?.(task) ? undefined : team;
+  }
+
+  #selects(topic: string): boolean {
+    return this.#globs.some((matches) => matches(topic)) && this.#canRoute(topic);
+  }
+
+  #takesUntaken(topic: string): boolean {
+    return !this.isConfigured && this.#canRoute(topic);
   }
 
   /** Only the members that run a task have the alerts of its inline topics. */
-  #selects(topic: string): boolean {
-    if (!this.#globs.some((matches) => matches(topic))) return false;
-    return !isInlineTopicId(topic) && !this.#isReserved(topic);
+  #canRoute(topic: string): boolean {
+    if (topic === "" || topic === PAGES_TOPIC || isInlineTopicId(topic)) return false;
+    return this.#deps.isReserved?.(topic) !== true;
   }
 }
 

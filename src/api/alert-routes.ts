@@ -143,9 +143,11 @@ export const endpoints = {
       "has-routes": boolean(),
       patterns: list(
         string(),
-        "The value of `route-topics` in the `[alert]` section. Alerts in the topic `prometheus` are always routed, regardless of these patterns.",
+        "The value of `route-topics` in the `[alert]` section. Alerts in the topic `prometheus` are always routed, regardless of these patterns. Without patterns, so are the alerts that nothing else takes.",
       ),
-      "task-topics": boolean("The value of `task-topics` in the `[alert]` section."),
+      "task-topics": boolean(
+        "Always true. An alert node without a topic and handlers publishes to `task.ID`.",
+      ),
     }),
   },
   "GET /alerts/topic-usage": {

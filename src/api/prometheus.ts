@@ -42,7 +42,9 @@ export const RuleGroup = named("RuleGroup", {
 export type RuleGroup = Static<typeof RuleGroup>;
 
 export const RuleSettings = named("RuleSettings", {
-  "all-documents": optional(Type.Boolean()),
+  "all-documents": optional(
+    Type.Literal(true, { description: "Every YAML document of a rule file is read." }),
+  ),
   "alertgroup-label": optional(string("Which rules get an `alertgroup` label: `vmrule` or `all`.")),
   "evaluation-interval": number("In seconds."),
   "vlogs-eval-delay": optional(number("In seconds.")),

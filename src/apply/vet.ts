@@ -104,7 +104,7 @@ export function offlineRouteAdvisories(
       vars: record(body["vars"] ?? {}),
       ...(team && { team }),
     };
-    return alertTargets(task, { language, hasTaskTopics: true })
+    return alertTargets(task, { language })
       .flatMap((target) => alertsOf(task.id, target))
       .map((alert) => topics.labelsOf(alert.topic, alert) ?? {});
   });

@@ -63,9 +63,6 @@ export interface ClusterSettings {
   readonly redundancy: number;
   readonly taskRedundancy?: number;
   readonly routeTopics: readonly string[];
-  readonly reopensGroups?: boolean;
-  readonly expiresStaleAcks?: boolean;
-  readonly listsOpenIncidents?: boolean;
   readonly delayPerMemberMs: number;
   readonly fullSyncIntervalMs: number;
   readonly deduplicateInline: boolean;
@@ -93,9 +90,6 @@ export function clusterSettings(config: DaemonConfig): ClusterSettings {
     ...(cluster["join-secret"] === "" ? {} : { autoJoin: autoJoinOf(cluster, rpcBind.port) }),
     ...redundancies(config),
     routeTopics: alert["route-topics"],
-    expiresStaleAcks: alert["expire-stale-acks"],
-    listsOpenIncidents: alert["list-open-incidents"],
-    reopensGroups: alert["reopen-groups"],
     delayPerMemberMs: milliseconds(alert["delay-per-member"]) || DELAY_PER_MEMBER_MS,
     fullSyncIntervalMs: milliseconds(alert["full-sync-interval"]) || FULL_SYNC_INTERVAL_MS,
     deduplicateInline: alert["deduplicate-inline"],

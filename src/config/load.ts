@@ -33,6 +33,7 @@ import { resolveSilentAfter } from "./sections/core.ts";
 import { resolveDataPaths, rootPaths } from "./sections/data-paths.ts";
 import { globals } from "./sections/globals.ts";
 import { applyInstance } from "./sections/instance.ts";
+import { resolveSeverities } from "./sections/prometheus-rules.ts";
 import { SECTIONS } from "./sections/registry.ts";
 import { protocolMismatches } from "./subscription-protocol.ts";
 import type { FilePosition } from "./toml/locate.ts";
@@ -102,6 +103,7 @@ export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig
   if (selected !== impliedText) return loadConfig(options, selected);
   applyFlags(draft, options.flags ?? {});
   resolveSilentAfter(Object(draft.get("alert")), (key) => isSet("alert", key));
+  resolveSeverities(Object(draft.get("prometheus-rules")), (key) => isSet("prometheus-rules", key));
   const moved = resolveDataPaths(draft, { isSet, exists: options.exists ?? (() => false) });
   const isOn = ({ section, index }: DisabledElementError): boolean =>
     !isDisabled(draftElements(draft, section)[index]);
@@ -124,6 +126,7 @@ export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig
     ...ineffectiveVariables(draft, environment, DECLARED.sections),
     ...misspeltVariables(environment, [DECLARED.globals, ...DECLARED.sections]),
     ...ineffectiveSettings(draft),
+    ...retiredNotes(isSet),
   ];
   const config = freeze(draft);
   const mismatches = errors.length === 0 ? protocolMismatches(config) : [];
@@ -142,6 +145,18 @@ export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig
   const isComplete = ({ section = "" }: ConfigError): boolean => !read.isIncomplete(section);
   throwErrors([...errors, ...(options.validate?.(loaded) ?? []).filter(isComplete)]);
   return loaded;
+}
+
+/** `kapacitord config` prints every key, so a file can have dozens of them. They share one line. */
+function retiredNotes(isSet: (section: string, key: string) => boolean): readonly string[] {
+  const keys = [DECLARED.globals, ...DECLARED.sections].flatMap(({ name, retired }) =>
+    retired
+      .filter((key) => isSet(name, key))
+      .map((key) => (name === "" ? key : `[${name}] ${key}`)),
+  );
+  return keys.length === 0
+    ? []
+    : [`these keys are ignored, and can be removed: ${keys.join(", ")}`];
 }
 
 /** Finds features that are enabled but not implemented, and returns an error for each. */

@@ -9,20 +9,31 @@ import type { DaemonConfig } from "./daemon-config.ts";
 import { declaredSections } from "./load.ts";
 import { elementsOf, fieldsByApiName } from "./overrides/apply-overrides.ts";
 import { viewSection } from "./overrides/redact.ts";
-import { RECOMMENDED } from "./recommended.ts";
 import type { Section } from "./section.ts";
 import { SERVICE_SECTIONS } from "./sections/services.ts";
-import { parseToml } from "./toml/parse.ts";
 
 /** The values by key, for each section or element, such as `[alert]` or `[slack] ops`. */
 export type PagingSettings = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** The keys that count in addition to the recommended settings and those of services. */
-const OTHER_KEYS: { readonly [S in keyof DaemonConfig]?: readonly (keyof DaemonConfig[S])[] } = {
-  alert: ["deduplicate-inline", "hold-posted-alerts"],
+/** The keys that count in addition to those of services. */
+const KEYS: { readonly [S in keyof DaemonConfig]?: readonly (keyof DaemonConfig[S])[] } = {
+  alert: [
+    "deduplicate-inline",
+    "hold-posted-alerts",
+    "route-topics",
+    "subject-style",
+    "task-redundancy",
+  ],
+  cluster: ["share-by-default"],
   deadman: ["global"],
   heartbeat: ["url"],
-  "prometheus-rules": ["info-severities"],
+  "prometheus-rules": [
+    "alertgroup-label",
+    "critical-severities",
+    "info-severities",
+    "vlogs-eval-delay",
+  ],
+  task: ["forget-silent"],
 };
 
 const CHECKSUM = "checksum ";
@@ -32,7 +43,9 @@ export function pagingSettings(config: DaemonConfig): PagingSettings {
   const settings: Record<string, Record<string, string>> = {};
   for (const section of declaredSections()) {
     const isService = services.has(section.name);
-    const keys = isService ? Object.keys(section.fields) : chosenKeys(section.name);
+    const keys: readonly string[] = isService
+      ? Object.keys(section.fields)
+      : (Reflect.get(KEYS, section.name) ?? []);
     if (keys.length === 0) continue;
     for (const [element, values] of redactedElements(section, Reflect.get(config, section.name))) {
       // `[[httppost]]` has no `enabled`, and a placeholder entry by default.
@@ -63,11 +76,6 @@ export function changedSettings(backup: PagingSettings, now: PagingSettings): re
       return `${name} ${key} ${isHidden ? "has changed" : `= ${current} (was ${value})`}`;
     });
   });
-}
-
-function chosenKeys(section: string): readonly string[] {
-  const recommended = Object.keys(parseToml(RECOMMENDED[section] ?? "").tables);
-  return [...recommended, ...(Reflect.get(OTHER_KEYS, section) ?? [])];
 }
 
 /** Returns each element's name and values by key. A secret only shows whether it is set. */

@@ -41,7 +41,6 @@ export interface FollowUpsDeps {
   readonly clock: Clock;
   readonly table: Pick<SharedTable<Announced>, "delete" | "get" | "list" | "put">;
   readonly troubleAfterMs: number;
-  isEnabled(): boolean;
 }
 
 /** Since when each subject has been reported or absent, in monotonic ms. */
@@ -76,7 +75,7 @@ export class FollowUps {
     firing: { has(id: string): boolean },
     isSummaryDue: boolean,
   ): void {
-    const { isEnabled, table } = this.#deps;
+    const { table } = this.#deps;
     for (const { id } of table.list()) {
       if (issues.has(id) || firing.has(id)) continue;
       this.#unsaved.delete(id);
@@ -84,7 +83,7 @@ export class FollowUps {
     }
     for (const id of this.#presence.keys()) if (!issues.has(id)) this.#presence.delete(id);
     for (const [id, { isListedOnly, subjects }] of issues) {
-      if (subjects === undefined || isListedOnly || !isEnabled()) continue;
+      if (subjects === undefined || isListedOnly) continue;
       const before = this.#get(id);
       const after = this.#next(id, before, subjects.map(hashOf), isSummaryDue);
       if (!Bun.deepEquals(before, after)) this.#save(after);

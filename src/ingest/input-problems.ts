@@ -6,8 +6,6 @@ export interface InputProblem {
   readonly problem: string;
   /** True if rules miss data that no other member evaluates in their place. */
   readonly isBlind?: boolean;
-  /** True if nothing is wrong but that hosts cannot be reported as silent. */
-  readonly isOnlyHeld?: boolean;
 }
 
 export class InputProblems {

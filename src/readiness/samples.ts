@@ -24,6 +24,7 @@ import type { LabelSet, SeenLabels } from "./seen-labels.ts";
 export interface Sample extends LabelSet, Pick<AlertTarget, "handlerCalls" | "tags" | "topic"> {
   /** Empty for a posted alert. */
   readonly task: string;
+  readonly isTaken?: boolean;
 }
 
 export interface Sampled extends AlertOrigin {
@@ -57,6 +58,7 @@ export function sampleRule(
       const ofData = Object.entries(labels).filter(([name]) => tags[name] !== own[name]);
       return {
         handlerCalls,
+        isTaken: target.isTaken,
         isUnknown,
         tags,
         topic,

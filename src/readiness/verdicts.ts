@@ -58,9 +58,13 @@ export class Verdicts {
     const { tags, task, topic } = sample;
     // The long duration passes the conditions that only delay a page.
     const state = { id: "", message: "", details: "", duration: DAY, time: clock.now() };
-    const event = eventOf(topic, { ...state, level: CRITICAL, tags, task });
+    const event = routes.topics.sample(
+      topic,
+      eventOf(topic, { ...state, level: CRITICAL, tags, task }),
+      sample.isTaken,
+    );
     const { config } = routes;
-    const labels = topic === "" ? undefined : routes.routedLabels(topic, event);
+    const labels = routes.routedLabels(topic, event);
     const taken = config && labels ? matchRoutes(config.route, labels) : [];
     const outcome = this.#outcomeOf(sample, event, taken) ?? unnotified(topic, taken);
     const muted =
@@ -92,7 +96,7 @@ export class Verdicts {
     const key = JSON.stringify([
       this.#paths.keyOfRoutes(taken),
       handlerCalls.map(({ name }) => name),
-      topic !== "" && routes.topics.has(topic),
+      routes.topics.routes(topic, event),
       handlers.list(topic).length > 0 && [
         topic,
         this.#readsTaskNames && task,

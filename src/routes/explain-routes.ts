@@ -6,7 +6,7 @@ import { levelBefore } from "#alert/events/incident.ts";
 import { receiverName } from "#alert/handlers/receiver-name.ts";
 import type { Recipient } from "#alert/handlers/recipient.ts";
 import { CRITICAL, levelName, parseLevel } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
+import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { Inhibitor } from "#alertmanager/inhibition.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
@@ -107,39 +107,44 @@ export function explainScript(
 ): readonly ScriptAlert[] {
   const { clock, delivery, routes, silences } = services;
   const state = { id: "", task: task.id, message: "", details: "", duration: 0, time: clock.now() };
-  return alertTargets(task, services).flatMap(({ handlerCalls, handlers, levels, tags, topic }) =>
-    levels.toReversed().map((level) => {
-      const event = eventOf(topic, { ...state, level, tags });
-      const labels = routes.routedLabels(topic, event);
-      const reached = labels && routes.config ? matchRoutes(routes.config.route, labels) : [];
-      const muted =
-        silences.matching(event).length > 0 ||
-        reached.some((route) => mutingIntervals(route, state.time.ms).length > 0);
-      const recipients = delivery
-        .recipients(event, handlerCalls)
-        .map((one) => recipientJson(one, services));
-      const routed = topic !== "" && routes.topics.has(topic);
-      const hasChoices = routed && (routes.config?.route.routes.length ?? 0) > 0;
-      return {
-        level: levelName(level),
-        topic,
-        routed,
-        muted,
-        handlers,
-        recipients,
-        ...(recipients.length === 0 && { nobody: whyNobody(topic, routes) }),
-        ...(hasChoices && { "depends-on-data": true }),
-      };
-    }),
+  return alertTargets(task, services).flatMap(
+    ({ handlerCalls, handlers, isTaken, levels, tags, topic }) =>
+      levels.toReversed().map((level) => {
+        const event = routes.topics.sample(
+          topic,
+          eventOf(topic, { ...state, level, tags }),
+          isTaken,
+        );
+        const labels = routes.routedLabels(topic, event);
+        const reached = labels && routes.config ? matchRoutes(routes.config.route, labels) : [];
+        const muted =
+          silences.matching(event).length > 0 ||
+          reached.some((route) => mutingIntervals(route, state.time.ms).length > 0);
+        const recipients = delivery
+          .recipients(event, handlerCalls)
+          .map((one) => recipientJson(one, services));
+        const routed = routes.topics.routes(topic, event);
+        const hasChoices = routed && (routes.config?.route.routes.length ?? 0) > 0;
+        return {
+          level: levelName(level),
+          topic,
+          routed,
+          muted,
+          handlers,
+          recipients,
+          ...(recipients.length === 0 && { nobody: whyNobody(event, routes) }),
+          ...(hasChoices && { "depends-on-data": true }),
+        };
+      }),
   );
 }
 
 function whyNobody(
-  topic: string,
+  event: RaisedEvent,
   routes: RouteFeature["routes"],
 ): NonNullable<ScriptAlert["nobody"]> {
-  if (topic === "") return "no-topic";
-  if (!routes.topics.has(topic)) return "no-handler";
+  if (event.topic === "") return "no-topic";
+  if (!routes.topics.routes(event.topic, event)) return "no-handler";
   return routes.config === undefined ? "no-receiver" : "no-route";
 }
 
@@ -155,8 +160,9 @@ function withTopicOfTask(query: RoutesQuery, services: Uses): RoutesQuery {
 async function eventAbout(
   query: RoutesQuery,
   given: Labels | undefined,
-  { clock, receivedAlerts, topicReads }: Uses,
+  services: Uses,
 ): Promise<RaisedEvent | undefined> {
+  const { clock, receivedAlerts, routes, tasks, topicReads } = services;
   const { id, task = "", topic = RULES_TOPIC } = query;
   const level = query.level === undefined ? undefined : parseLevel(query.level);
   if (query.level !== undefined && !level)
@@ -174,7 +180,13 @@ async function eventAbout(
   const tags = labelsOf(given ?? {});
   const usual = topic === RULES_TOPIC ? receivedAlerts.levelOf(tags) : CRITICAL;
   const rest = { name: topic, message: "", details: "", duration: 0, time: clock.now() };
-  return eventOf(topic, { id: idOf({ labels: tags }), level: level ?? usual, tags, task, ...rest });
+  const state = { id: idOf({ labels: tags }), level: level ?? usual, tags, task, ...rest };
+  // Health alerts have a task name too, which global receivers test.
+  const own = topic === HEALTH_TOPIC && task === "" ? { ...state, task: HEALTH_TOPIC } : state;
+  const stored = tasks.get(task);
+  const targets = stored ? alertTargets(stored, services).filter((one) => one.topic === topic) : [];
+  const isTaken = targets.length > 0 && targets.every((one) => one.isTaken);
+  return routes.topics.sample(topic, eventOf(topic, own), isTaken);
 }
 
 function treeJson(config: AlertmanagerConfig, labels: Labels | undefined, nowMs: number) {

@@ -65,8 +65,7 @@ export class Queries implements BatchSource, RawQueries {
     const influxdb = this.#open(cluster, schedule);
     const [first] = query.sources;
     const source = first === undefined ? {} : { source: first };
-    // Without the setting, an upgrade sends InfluxDB no further queries.
-    const all = this.#options.config().alert["report-lost-input"] ? query.ofAllFields() : undefined;
+    const all = query.ofAllFields();
     return {
       ...(all && { countSeries: this.#seriesCounter(all, cluster, source) }),
       source: influxdb.source,

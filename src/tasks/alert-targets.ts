@@ -3,7 +3,7 @@
 import { FIRING_LEVELS, type Level } from "#alert/level.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
-import { taskTopics } from "#engine/alert-node/task-topics.ts";
+import { feedsNodes, taskTopics } from "#engine/alert-node/task-topics.ts";
 import { teamOptions } from "#engine/alert-node/team-alerts.ts";
 import { Calls } from "#engine/calls.ts";
 import type { NodeDefinition, PropertyCall } from "#tick/environment.ts";
@@ -12,7 +12,7 @@ import type { StoredTask } from "./task-store.ts";
 
 export interface AlertTarget {
   readonly node: NodeDefinition;
-  /** Empty if the node publishes to no named topic. */
+  /** Empty if the node has only handlers of its own. */
   readonly topic: string;
   /** The names of its inline handlers, such as `slack`. */
   readonly handlers: readonly string[];
@@ -29,14 +29,12 @@ export interface AlertTarget {
   readonly category: string;
   /** The categories that its alerts inhibit. */
   readonly inhibits: readonly string[];
-  /** It has `.missingData('fire', DURATION)`. */
-  readonly firesWhenStopped: boolean;
+  /** Handlers of the script, or later nodes, take its alerts. */
+  readonly isTaken: boolean;
 }
 
 export interface TargetDeps {
   readonly language: Pick<Language, "evaluate" | "parseVars">;
-  /** `[alert] task-topics`. */
-  readonly hasTaskTopics?: boolean;
 }
 
 /** An invalid script has none. */
@@ -48,11 +46,11 @@ export function alertTargets(
     team,
     vars,
   }: Pick<StoredTask, "id" | "topics" | "team" | "script" | "vars">,
-  { language, hasTaskTopics }: TargetDeps,
+  { language }: TargetDeps,
 ): readonly AlertTarget[] {
   try {
     const { nodes } = language.evaluate(script, language.parseVars(vars));
-    const implicit = hasTaskTopics || team ? taskTopics({ id, topics }, nodes) : undefined;
+    const implicit = taskTopics({ id, topics }, nodes);
     return nodes
       .filter(({ type }) => type.method === "alert")
       .map((node) => {
@@ -60,7 +58,7 @@ export function alertTargets(
         const { category, handlers, inhibits, levels, templates, topic } = options;
         return {
           node,
-          topic: implicit?.get(node.name) ?? topic,
+          topic: implicit.get(node.name) ?? topic,
           tags: { ...constantTags(node), ...(team && { [TEAM_LABEL]: team }) },
           handlers: handlers.map(({ name }) => name),
           handlerCalls: handlers,
@@ -71,7 +69,7 @@ export function alertTargets(
           groupBy: groupingTags(node),
           category,
           inhibits: inhibits.map((rule) => rule.category),
-          firesWhenStopped: options.missingData === "fire" && options.missingAfter !== undefined,
+          isTaken: handlers.length > 0 || feedsNodes(node, nodes),
         };
       });
   } catch {

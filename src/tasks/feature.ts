@@ -21,8 +21,4 @@ export interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefa
   sourceAdvice?(task: StoredTask): readonly string[];
   /** Advises of the time zones and delays with which the tasks' queries miss rows. */
   sourceSettingAdvice?(tasks: readonly StoredTask[]): Promise<readonly string[]>;
-  /** `[alert] task-topics`. */
-  readonly hasTaskTopics?: boolean;
-  /** `[task] compare-hosts`. */
-  readonly comparesHosts?: boolean;
 }

@@ -1,5 +1,5 @@
 /**
- * Placement and the topics of `[alert] task-topics` derive from a task's ID and from the order of
+ * Placement and the topics of `task-topics.ts` derive from a task's ID and from the order of
  * its nodes. The task's row keeps them across an edit, so that its firing alerts continue.
  */
 
@@ -12,7 +12,7 @@ import type { TaskServices } from "./ports.ts";
 import type { StoredTask, TaskIndex } from "./task-store.ts";
 
 export interface SuccessionDeps {
-  readonly services: Pick<TaskServices, "hasTaskTopics" | "language" | "taskTopicLevel">;
+  readonly services: Pick<TaskServices, "language" | "taskTopicLevel">;
   readonly index: Pick<TaskIndex, "keptTopics">;
 }
 
@@ -40,8 +40,7 @@ function topicsOf(
   task: StoredTask,
   { index, services }: SuccessionDeps,
 ): string[] | undefined {
-  const { hasTaskTopics, language, taskTopicLevel } = services;
-  if (!(hasTaskTopics || task.team)) return undefined;
+  const { language, taskTopicLevel } = services;
   if (old?.id === task.id && old.script === task.script) return old.topics;
   const taken = index.keptTopics(old?.id);
   if (old === undefined && taken.size === 0) return undefined;

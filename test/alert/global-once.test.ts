@@ -1,4 +1,4 @@
-/** Receivers of all alerts with `global-once`: an event that another handler sends there is left to it. */
+/** Global receivers: an event that another handler sends there is left to it. */
 
 import { describe, expect, test } from "bun:test";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
@@ -14,15 +14,13 @@ interface Given {
   readonly sections?: Readonly<Record<string, unknown>>;
   readonly calls?: readonly PropertyCall[];
   readonly handlers?: readonly Partial<HandlerSpec>[];
-  readonly isOnce?: boolean;
 }
 
 const slack = { enabled: true, global: true, url: HOOK, token: "", channel: "" };
 
 /** An alert node whose script names the topic `disk`. */
-function opened({ sections = { slack }, calls = [], handlers = [], isOnce = true }: Given) {
-  const alert = { "global-once": isOnce };
-  const { service } = bench(HANDLER_KINDS, { sections: { ...sections, alert } });
+function opened({ sections = { slack }, calls = [], handlers = [] }: Given) {
+  const { service } = bench(HANDLER_KINDS, { sections });
   service.nodes.openInline(OWN, calls, "disk");
   for (const given of handlers) {
     service.handlers.set(spec({ topic: "disk", id: "own", match: "", options: {}, ...given }));
@@ -94,11 +92,6 @@ describe("a webhook of Slack that gets all alerts", () => {
     ["another topic's handler", { handlers: [{ topic: "cpu", kind: "slack" }] }, ["slack0"]],
   ])("%s", (_title, given, want) => {
     expect(told(given)).toEqual(want);
-  });
-
-  test("without the key it gets every alert again", () => {
-    expect(told({ isOnce: false, handlers: [{ kind: "slack" }] })).toEqual(["slack0"]);
-    expect(told({ isOnce: false, calls: [call("slack")] })).toEqual(["slack0"]);
   });
 
   test("it gets the events that the other handler does not want, and the trace names that handler", () => {
@@ -183,10 +176,49 @@ describe("alerts that no task raises", () => {
     ["a rule's alert is left to its inline topic", {}, { ...posted, taskName: "rule" }, []],
     ["a handler for the same receiver takes precedence", { handlers: [same] }, posted, ["own"]],
     ["so does a global webhook", { sections: { httppost } }, posted, ["global:post"]],
-    ["nothing changes without global-once", { isOnce: false }, posted, []],
   ])("%s", (_title, given, alert, handlers) => {
     const service = opened(given);
     service.handlers.global.sync();
     expect(service.sink.accept(event(alert))).toEqual(handlers);
+  });
+});
+
+describe("a health alert", () => {
+  const health = (level) =>
+    event({ topic: "kapacitor", taskName: "kapacitor", name: "kapacitor", level });
+  const sentTo = (given, level = WARNING) => {
+    const service = opened(given);
+    service.handlers.global.sync();
+    return service.sink.accept(health(level)).toSorted();
+  };
+  const chat = { ...slack, global: false };
+  const mail = { ...smtp, global: false };
+  const own = [{ topic: "kapacitor", kind: "post", options: { url: "http://hooks.example/b" } }];
+
+  test.each([
+    ["a global chat", { sections: { ntfy, slack } }, ["global:slack"]],
+    ["a handler", { sections: { ntfy }, handlers: own }, ["own"]],
+  ])("at the level WARNING skips a global pager if %s gets it", (_, given, handlers) => {
+    expect(sentTo(given)).toEqual(handlers);
+    expect(sentTo(given, CRITICAL)).toEqual(["global:ntfy", ...handlers]);
+  });
+
+  test("at the level WARNING reaches the global pagers if nothing else gets it", () => {
+    const rejecting = [{ ...own[0], match: "level() == CRITICAL" }];
+    expect(sentTo({ sections: { ntfy, opsgenie2 }, handlers: rejecting })).toEqual([
+      "global:ntfy",
+      "global:opsgenie2",
+    ]);
+  });
+
+  test.each([
+    ["a chat before email", { sections: { slack: chat, smtp: mail } }, ["default:slack"]],
+    ["email", { sections: { slack: { ...chat, enabled: false }, smtp: mail } }, ["default:smtp"]],
+    ["no email without a recipient", { sections: { smtp: { ...mail, to: [] } } }, []],
+    ["no pager", { sections: { ntfy: { ...ntfy, global: false } } }, []],
+    ["only its handler", { sections: { slack: chat }, handlers: own }, ["own"]],
+    ["only a global receiver", { sections: { slack: chat, smtp } }, ["global:smtp"]],
+  ])("that nothing takes goes to a default destination: %s", (_, given, handlers) => {
+    expect(sentTo(given)).toEqual(handlers);
   });
 });

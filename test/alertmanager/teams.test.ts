@@ -63,7 +63,7 @@ test.each([
     const rules = `inhibit_rules: [{source_matchers: [alertname = Down${more}]}]`;
     const index = new InhibitionIndex(routingTree([file(`${main.text}\n${rules}`)]).inhibitRules);
     const tags = { alertname: "Down", team: "web" };
-    const topics = new RoutedTopics([], undefined, (one) => one === "shared");
+    const topics = new RoutedTopics([], { isTaskWithoutTeam: (one) => one === "shared" });
     index.set(id, tags, topics.ruleTeamOf({ id, tags, task }));
     expect(["web", "db", ""].filter((team) => index.inhibitorOf({ team }))).toEqual(teams);
   },

@@ -37,22 +37,29 @@ describe("upstream's default file", () => {
       "subscription-mode": "cluster",
       "subscription-protocol": "http",
     }));
-    expect(loaded.config).toEqual({ ...ours, influxdb });
+    expect(loaded.config).toEqual({
+      ...ours,
+      influxdb,
+      logging: { ...ours.logging, level: "DEBUG" },
+    });
   });
 
   test("so are the extra keys in the packaged files of all releases", () => {
     const text = `token = ""\n[reporting]\nenterprise-url = "x"\nstats-interval = "1m"\n[static.labels]\nregion = "a"`;
     const loaded = loadConfig({ file: { path: "k.conf", text: `data_dir = "/d"\n${text}` } });
-    expect(loaded.notes).toEqual([expect.stringContaining("[static-discovery.labels]")]);
+    expect(loaded.notes).toEqual([
+      expect.stringContaining("[static-discovery.labels]"),
+      expect.stringContaining("these keys are ignored"),
+    ]);
   });
 
   test("has no line that printing would change or lose", () => {
     const printed = printConfig(loadConfig({ root: "/home/user/.kapacitor" }).config).split("\n");
     let at = 0;
-    // With these, a printed file would become wrong in a cluster, or when TLS is enabled.
+    // With these, a printed file would become wrong in a cluster, or when TLS is enabled. Our log level is INFO.
     const mode = /^ *subscription-(mode|protocol) = /;
     for (const line of ORIGINAL.trimEnd().split("\n")) {
-      if (mode.test(line)) continue;
+      if (mode.test(line) || line.trim() === 'level = "DEBUG"') continue;
       const found = printed.indexOf(line, at);
       expect([line, found >= at]).toEqual([line, true]);
       at = found + 1;

@@ -1,8 +1,6 @@
 import { expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
 import { loadConfig } from "#config/load.ts";
 import { changedSettings, pagingSettings } from "#config/paging-settings.ts";
-import { impliedSettings, RECOMMENDED, sectionsText } from "#config/recommended.ts";
 
 const settingsOf = (text: string) =>
   pagingSettings(
@@ -24,26 +22,25 @@ headers = { X-Key = "hunter2" }
 url = "https://beat.test/hunter2"
 `;
 
-test("every recommended setting is named when it is missing", () => {
-  const text = sectionsText(RECOMMENDED);
-  const keys = [...text.matchAll(/^ +([\w-]+) = /gm)].map(([, key]) => key);
-  const found = changes(text, "");
-  expect(found.map((one) => one.split(" ")[1]).sort()).toEqual(keys.sort());
-  expect(found).toContain('[alert] route-topics = [] (was ["*"])');
-});
+const PREFERENCES = `[alert]
+route-topics = ["*"]
+task-redundancy = 3
+subject-style = "summary"
+`;
 
-test("docs/upgrading.md names each setting that a value of `defaults` after 1.8 turns on", () => {
-  const keysOf = (sections) => sectionsText(sections).match(/(?<=^ +)[\w-]+(?= = )/gm);
-  const earlier = keysOf(impliedSettings("1.8"));
-  const added = keysOf(RECOMMENDED).filter((key) => !earlier.includes(key));
-  const page = readFileSync("docs/upgrading.md", "utf8");
-  expect(added).toContain("critical-kafka-alerts");
-  expect(added.filter((key) => !page.includes(`\`${key}\``))).toEqual([]);
+test("each setting that `init` writes is named when it is missing", () => {
+  expect(changes(PREFERENCES, "").toSorted()).toEqual([
+    '[alert] route-topics = [] (was ["*"])',
+    '[alert] subject-style = "kapacitor" (was "summary")',
+    "[alert] task-redundancy = 0 (was 3)",
+  ]);
 });
 
 test("equal settings show no difference, regardless of their spelling and the host", () => {
   const moved = 'defaults = "1.10"\nhostname = "new"\n[http]\nbind-address = ":1234"\n';
-  expect(changes(sectionsText(RECOMMENDED) + SERVICES, moved + SERVICES)).toEqual([]);
+  expect(
+    changes(`${PREFERENCES}[cluster]\nshare-by-default = true\n${SERVICES}`, moved + SERVICES),
+  ).toEqual([]);
 });
 
 test("missing and added services are named, and no secret is recorded", () => {
@@ -66,5 +63,5 @@ test("a change of a service's recipient is reported with the changed keys", () =
 
 test("settings that only one release records are not compared", () => {
   const older = { "[alert]": { gone: "true" } };
-  expect(changedSettings(older, settingsOf(sectionsText(RECOMMENDED)))).toEqual([]);
+  expect(changedSettings(older, settingsOf(PREFERENCES))).toEqual([]);
 });

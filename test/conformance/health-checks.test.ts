@@ -2,9 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { HEALTH_KINDS } from "#alert/events/health-alerts.ts";
-import { isListedOnly } from "#alert/events/listed-only.ts";
 import { levelName, WARNING } from "#alert/level.ts";
-import { RECOMMENDED } from "#config/recommended.ts";
 import { alertTypeOf, HEALTH_CHECKS } from "#health/checks/registry.ts";
 import { healthFindings } from "#health/doctor/health-findings.ts";
 import { QUIET_MS } from "#health/health-aggregator.ts";
@@ -23,37 +21,16 @@ test("every check in health/checks/ is in the registry", async () => {
   const registered = new Set(Object.values(HEALTH_CHECKS));
   for (const file of new Bun.Glob("*.ts").scanSync("src/health/checks")) {
     const checks = Object.entries(await import(`#health/checks/${file}`)).filter(
-      ([, value]) => "sentWith" in Object(value),
+      ([, value]) => "alerts" in Object(value),
     );
     expect(checks.filter(([, check]) => !registered.has(check)).map(([name]) => name)).toEqual([]);
   }
 });
 
-/** Do not extend this list: after an upgrade, a new alert would page about an old condition. */
-const ALWAYS_SENT = `clock:MEMBER disk:MEMBER disk:unreadable-data file:PATH handler:TOPIC:ID
-  handler:TOPIC:ID:recipients input:MEMBER input:NAME input:partition:NAME limit:MEMBER:QUEUE member:ID
-  member:ID,peers memory:MEMBER memory:MEMBER:evictions person:ID rota:ID rule:ID task:ID task:ID:limit
-  task:ID:partitions task:ID:skipped`.split(/\s+/);
-
-test("a new health alert is sent only with a key of [alert]", () => {
-  const always = Object.values(HEALTH_CHECKS).filter(({ sentWith }) => sentWith === "always");
-  const ids = always.flatMap(({ alerts }) => alerts.map(({ id }) => id));
-  expect(new Set(ids)).toEqual(new Set(ALWAYS_SENT));
-});
-
-test("config/recommended.ts sets each key that sends a health alert", () => {
-  const keys = Object.values(HEALTH_CHECKS).flatMap(({ sentWith }) =>
-    sentWith === "always" ? [] : sentWith,
-  );
-  expect(keys.filter((key) => !RECOMMENDED.alert.includes(`  ${key} = true`))).toEqual([]);
-});
-
 describe.each(Object.entries(HEALTH_CHECKS))("%s", (name, check) => {
-  const keys = check.sentWith === "always" ? [] : check.sentWith;
   const delayMs = check.delay === "none" ? 0 : TROUBLE_AFTER_MS;
-  const start = async (setKeys = keys) => {
+  const start = async () => {
     const member = new MonitoredMember(check);
-    member.keys = new Set(setKeys);
     member.issues = [...(await PROBLEMS[name]())];
     const firing = member.issues.map((issue) => `${issueId(issue)} ${levelName(issue.level)}`);
     return { member, issues: member.issues, firing };
@@ -98,14 +75,5 @@ describe.each(Object.entries(HEALTH_CHECKS))("%s", (name, check) => {
     member.issues = [];
     member.restart();
     expect(member.levelsIn(2 * 3_600_000)).toEqual(issues.map((one) => `${issueId(one)} OK`));
-  });
-
-  test("is only listed without its keys, and sent with any one of them", async () => {
-    for (const set of [[], ...keys.map((key) => [key])]) {
-      const { member, issues } = await start(set);
-      const events = member.eventsIn(delayMs + CHECK_INTERVAL_MS);
-      const isListed = keys.length > 0 && set.length === 0;
-      expect(events.map(({ tags }) => isListedOnly(tags))).toEqual(issues.map(() => isListed));
-    }
   });
 });

@@ -178,8 +178,7 @@ test("a rule is reported as waking somebody exactly if all its critical alerts p
   await write(hosts(1, START + 1));
   const { findings, rules } = await readiness();
   expect(linesOf(findings)).toEqual([
-    "all-hosts: only-web: critical alerts with team=web reach only the receiver chat (Slack); they miss the receiver pager, because the route in line 2 takes the alert instead",
-    "no-topic: critical alerts reach nobody, because they have no topic and no handler",
+    "all-hosts: no-topic: only-web: critical alerts with team=web reach only the receiver chat (Slack); they miss the receiver pager, because the route in line 2 takes the alert instead",
     "tag-replaced: critical alerts reach nobody, because the receiver nowhere notifies nobody; they miss the receiver pager, because the route in line 2 takes the alert instead",
   ]);
 
@@ -188,7 +187,14 @@ test("a rule is reported as waking somebody exactly if all its critical alerts p
   const pagesOf = (name) =>
     requests.flatMap((one) => (one.startsWith("/ ") ? one.split(`${name} fires`).slice(1) : []))
       .length;
-  const expected = { "all-hosts": 1, averaged: 2, inline: 2, "only-db": 1, "tag-deleted": 2 };
+  const expected = {
+    "all-hosts": 1,
+    averaged: 2,
+    inline: 2,
+    "no-topic": 1,
+    "only-db": 1,
+    "tag-deleted": 2,
+  };
   const paged = () =>
     Object.fromEntries(rules.flatMap(({ name }) => (pagesOf(name) ? [[name, pagesOf(name)]] : [])));
   await until("the pages", () => Bun.deepEquals(paged(), expected));
@@ -196,9 +202,9 @@ test("a rule is reported as waking somebody exactly if all its critical alerts p
   expect(paged()).toEqual(expected);
   expect(
     rules.filter(({ kind, wakes }) => kind === "rule" && wakes === "yes").map(({ name }) => name),
-  ).toEqual(Object.keys(expected).filter((name) => name !== "all-hosts"));
+  ).toEqual(Object.keys(expected).filter((name) => !["all-hosts", "no-topic"].includes(name)));
   const { code, text } = await doctor("-production");
-  expect([code, text.includes("3 findings"), text.includes("rule only-web")]).toEqual([
+  expect([code, text.includes("2 findings"), text.includes("rule only-web")]).toEqual([
     0,
     true,
     true,

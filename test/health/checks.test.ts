@@ -136,20 +136,11 @@ test("a queue that drops events is reported until an hour after its last drop", 
   expect(at(90)).toEqual([]);
 });
 
-test.each([
-  [false, ["2", "2 listed", "2"]],
-  [true, ["3", "3", "2"]],
-])(
-  "Kafka that cannot be read, or is held, is critical only with the setting (%p)",
-  (isBlindnessCritical, levels) => {
-    const broken = () => [
-      { name: "down", problem: "cannot be read", isBlind: true },
-      { name: "held", problem: "is held", isBlind: true, isOnlyHeld: true },
-      { name: "other", problem: "has failed" },
-    ];
-    const issues = new InputCheck({ broken, ingress: () => [], isBlindnessCritical }).check(0);
-    expect(
-      issues.map(({ isListedOnly, level }) => `${level}${isListedOnly ? " listed" : ""}`),
-    ).toEqual(levels);
-  },
-);
+test("Kafka that cannot be read is critical, and other broken inputs are warnings", () => {
+  const broken = () => [
+    { name: "down", problem: "cannot be read", isBlind: true },
+    { name: "other", problem: "has failed" },
+  ];
+  const issues = new InputCheck({ broken, ingress: () => [] }).check(0);
+  expect(issues.map(({ level }) => level)).toEqual([3, 2]);
+});

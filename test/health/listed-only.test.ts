@@ -1,13 +1,11 @@
-/** Health alerts of the checks that notify only with `notify-all-health-alerts`. */
+/** Health alerts that the previous release has listed without sending them. */
 
 import { expect, test } from "bun:test";
-import { INFO, OK, WARNING } from "#alert/level.ts";
+import { CRITICAL, INFO, OK, WARNING } from "#alert/level.ts";
 import { sourcePortOf } from "#daemon/start/alerting.ts";
-import { healthFindings } from "#health/doctor/health-findings.ts";
 import { issueId } from "#health/health-issue.ts";
 import { SelfMonitoring } from "#health/self-monitoring.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
-import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 
 const CONFIG = `route: {receiver: r, group_wait: 1s, group_interval: 1s}
 receivers: [{name: r, webhook_configs: [{url: "http://hooks.test/route"}], rota_configs: [{rota: ops}]}]`;
@@ -29,48 +27,53 @@ function start(members) {
       match: "",
     }),
   );
-  const topic = () => serverOf(site.sim.members[0]).alerts.topics;
-  const monitoring = ({ alerts, clock }, notifiesAll) =>
+  const monitoring = ({ alerts, clock }, issues) =>
     new SelfMonitoring({
       clock,
       alerts: sourcePortOf(alerts),
       troubleAfterMs: 0,
-      checks: [{ sentWith: ["notify-all-health-alerts"], delay: "none", find: () => [ISSUE] }],
-      isSet: () => notifiesAll,
+      checks: [{ delay: "none", find: () => issues }],
       restarts: { store: { table: () => ({ entries: () => [] }), commit: async () => {} } },
     });
-  const step = (work) => {
-    site.call(async (server) => work((...args) => monitoring(server, ...args)));
+  /** Reports the issues, raises what has changed, and returns the notifications. */
+  return (...issues) => {
+    site.call(async (server) => {
+      const watch = monitoring(server, issues);
+      const before = new Map(watch.raised().map(({ id, level }) => [id, level]));
+      const found = new Map(watch.check().map((issue) => [issueId(issue), issue]));
+      for (const id of new Set([...before.keys(), ...found.keys()])) {
+        const issue = found.get(id);
+        if (before.get(id) !== issue?.level) watch.raise({ id, level: issue?.level ?? OK, issue });
+      }
+    });
     site.sim.run(120_000);
     return site.received
       .splice(0)
-      .map(({ to, event }) => `${to} ${event.level === OK ? "OK" : "firing"}`)
+      .map(({ to, event }) => `${to} ${event.level === OK ? "OK" : event.message}`)
       .sort();
   };
-  const raise = (...args) =>
-    step((open) => {
-      const watch = open(...args);
-      for (const issue of watch.check())
-        watch.raise({ id: issueId(issue), level: issue.level, issue });
-    });
-  const resolve = () => step((open) => open(false).raise({ id: issueId(ISSUE), level: OK }));
-  return { raise, resolve, firing: () => topic().events("kapacitor", INFO) ?? [] };
 }
 
-test.each([1, 3])("without the key, %i members list the alert and send nothing", (members) => {
-  const { raise, resolve, firing } = start(members);
-  expect(raise(false)).toEqual([]);
-  const findings = healthFindings(firing().map((state) => ({ topic: "kapacitor", state })));
-  expect(findings).toMatchObject({ problems: [], notes: [{ problem: "3 series fail" }] });
-  expect(resolve()).toEqual([]);
-  expect(firing()).toEqual([]);
-});
+const OTHER = { ...ISSUE, name: "mem:failing", message: "2 series fail" };
+const listed = (issue) => ({ ...issue, level: INFO, isListedOnly: true });
+const toAll = (text) =>
+  ["anna", "handler", "route"].map((to) => expect.stringMatching(new RegExp(`^${to} .*${text}`)));
 
-test("setting the key sends an alert that was only listed, and later its recovery", () => {
-  const { raise, resolve, firing } = start(1);
-  raise(false);
-  expect(raise(true)).toEqual(["anna firing", "handler firing", "route firing"]);
-  const findings = healthFindings(firing().map((state) => ({ topic: "kapacitor", state })));
-  expect(findings).toMatchObject({ problems: [{ problem: "3 series fail" }], notes: [] });
-  expect(resolve()).toEqual(["anna OK", "handler OK", "route OK"]);
+test.each([1, 3])(
+  "%i members send one notification for all of them, and one recovery",
+  (members) => {
+    const report = start(members);
+    expect(report(listed(ISSUE), listed(OTHER))).toEqual([]);
+    expect(report(ISSUE, OTHER)).toEqual(toAll("3 series fail.*2 series fail"));
+    expect(report(ISSUE)).toEqual([]);
+    expect(report()).toEqual(toAll("OK"));
+  },
+);
+
+test("one that is critical, or that returns later, is sent by itself", () => {
+  const report = start(1);
+  report(listed(ISSUE), listed(OTHER));
+  expect(report({ ...ISSUE, level: CRITICAL })).toEqual(toAll("3 series fail$"));
+  report();
+  expect(report(OTHER)).toEqual(toAll("2 series fail$"));
 });

@@ -14,7 +14,6 @@ export class MonitoredMember {
   clock = new VirtualClock();
   /** What the check finds. */
   issues = [];
-  keys = new Set();
   states = new Map();
   #events = [];
   #rows = new Map();
@@ -56,7 +55,6 @@ export class MonitoredMember {
       troubleAfterMs: TROUBLE_AFTER_MS,
       restarts: { store, redetectMs: REDETECT_MS, awaitMs: 0, recoveredSubjects: never },
       isRoutable: () => true,
-      isSet: (key) => this.keys.has(key),
     });
     const view = () => ({ localId: "a", members: [{ id: "a", status: "alive" }] });
     const table = {
@@ -65,8 +63,7 @@ export class MonitoredMember {
       put: async (record) => this.#announced.set(record.id, record),
       delete: async (id) => this.#announced.delete(id),
     };
-    const isEnabled = () => this.keys.has("follow-up-health-alerts");
-    const followUps = new FollowUps({ clock, table, troubleAfterMs: TROUBLE_AFTER_MS, isEnabled });
+    const followUps = new FollowUps({ clock, table, troubleAfterMs: TROUBLE_AFTER_MS });
     this.#reporter?.close();
     this.#reporter = new HealthReporter({
       clock,

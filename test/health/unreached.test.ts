@@ -52,10 +52,10 @@ const dayLater = (clock) => ({
 });
 
 /** The items of the summary, if nothing changes for a day. */
-function summary(site, { member = 0, clockOf = dayLater, coversDay = false } = {}) {
+function summary(site, { member = 0, clockOf = dayLater } = {}) {
   site.sim.run(3_000);
   return site.call(async ({ clock, cluster }) => {
-    const issues = await unreachedCheck(cluster, clockOf(clock), coversDay).check();
+    const issues = await unreachedCheck(cluster, clockOf(clock)).check();
     return issues.flatMap(({ items }) => items).sort();
   }, member);
 }
@@ -69,19 +69,6 @@ function restartAll({ sim }) {
 const critical = (alertname, more = {}) => ({ alertname, severity: "critical", ...more });
 
 describe("the daily summary", () => {
-  test("says 'for a day' unless it covers the whole day", () => {
-    const site = start('{matchers: [alertname = Dropped], receiver: "null"}');
-    site.fireAll([critical("Dropped")]);
-    site.sim.run(3_000);
-    const messageWith = (coversDay) =>
-      site.call(async ({ clock, cluster }) => {
-        const firing = await unreachedCheck(cluster, dayLater(clock), coversDay).check();
-        return withResolved(firing, [])[0].message;
-      });
-    expect(messageWith(false)).toBe("Daily summary of what has notified nobody for a day");
-    expect(messageWith(true)).toBe("Daily summary of what has notified nobody");
-  });
-
   test("lists a resolved rule whose name is part of a firing rule's name", () => {
     const site = start('{matchers: [alertname =~ "disk.*"], receiver: "null"}');
     site.fireAll([critical("disk-inodes")]);
@@ -89,7 +76,7 @@ describe("the daily summary", () => {
     const why = "the receiver null notifies nobody";
     const resolved = ["disk", "disk-inodes"].map((rule) => ({ rule, why, endedMs: 0 }));
     const items = site.call(async ({ clock, cluster }) => {
-      const firing = await unreachedCheck(cluster, dayLater(clock), true).check();
+      const firing = await unreachedCheck(cluster, dayLater(clock)).check();
       return withResolved(firing, resolved)[0].items;
     });
     expect(items).toEqual([
@@ -115,7 +102,6 @@ describe("the daily summary", () => {
       `Muted has 1 critical alert: muted by silence ${id}`,
       "Night has 1 critical alert: the route is muted by the time interval always",
       `Paged has 1 critical alert: muted by silence ${id}`,
-      expect.stringMatching(/^Slow has 1 critical alert: inhibited by the alert .*Down/),
     ];
     expect(summary(site, { clockOf: (clock) => clock })).toEqual([]);
     expect(summary(site)).toEqual(expected);
@@ -142,7 +128,7 @@ describe("the daily summary", () => {
     ]);
   });
 
-  test("of the whole day omits a long maintenance window, and what a sent alert inhibits", () => {
+  test("omits a long maintenance window, and what a sent alert inhibits", () => {
     const site = start();
     const plan = {
       id: "weekend",
@@ -160,10 +146,7 @@ describe("the daily summary", () => {
     const id = silence(site, [matcher("tag:host", "b")]);
     const muted = [critical("Planned", { host: "a" }), critical("Forgotten", { host: "b" })];
     site.fireAll([critical("Down"), critical("Slow"), ...muted]);
-    expect(summary(site)).toHaveLength(3);
-    expect(summary(site, { coversDay: true })).toEqual([
-      `Forgotten has 1 critical alert: muted by silence ${id}`,
-    ]);
+    expect(summary(site)).toEqual([`Forgotten has 1 critical alert: muted by silence ${id}`]);
   });
 
   test.each(["ops", "pager"])("lists an alert that %s has got only as a warning", (root) => {

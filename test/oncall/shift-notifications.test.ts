@@ -41,7 +41,13 @@ async function begin(rotas: readonly object[] = [], at = MONDAY) {
     },
   };
   const { service, clock } = site;
-  const notices = new ShiftNotificationService({ clock, log: silentLog, oncall: service, sender });
+  const notices = new ShiftNotificationService({
+    clock,
+    log: silentLog,
+    oncall: service,
+    sender,
+    criticalIncidents: async () => [],
+  });
   notices.open();
   const people = [{ id: "anna", name: "Anna" }, { id: "ben" }, { id: "chris" }];
   for (const person of people) await service.savePerson({ zone, ...person });

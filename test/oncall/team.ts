@@ -106,6 +106,7 @@ export async function team(
     log: silentLog,
     oncall: world.oncall,
     sender: service.people,
+    criticalIncidents: async () => [],
   });
 
   const drain = async (): Promise<void> => {

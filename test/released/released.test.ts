@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { declaredSections } from "#config/load.ts";
 import { mustRun } from "#scripts/lab/lab.ts";
 import { LAST_RELEASE } from "./releases.ts";
 import { surface } from "./surface.ts";
@@ -18,7 +19,13 @@ test("every route, flag, key, option and property of the last release still exis
   const path = join(import.meta.dir, LAST_RELEASE, "surface.txt");
   const released = readFileSync(path, "utf8").trim().split("\n");
   expect(released.length).toBeGreaterThan(1_000);
-  const missing = released.filter((line) => !now.has(line));
+  // A retired key is accepted and ignored.
+  const retired = declaredSections().flatMap(({ name, retired }) =>
+    retired.map((key) => `config [${name}] ${key} `),
+  );
+  const missing = released.filter(
+    (line) => !now.has(line) && !retired.some((one) => line.startsWith(one)),
+  );
   expect(missing.filter((line) => !REMOVED.some((removed) => removed.test(line)))).toEqual([]);
 });
 

@@ -28,12 +28,11 @@ const queriesOf = (text) => {
 const QUERY = { cluster: "store", text: "a b" };
 
 test.each([
-  [NEW, "type: vlogs", ".offset(30s)", 0],
-  [NEW, "type: vlogs, eval_delay: 5s", ".offset(5s)", 0],
-  [NEW, "type: vlogs, eval_delay: 0s", undefined, 0],
-  [NEW, "type: loki", undefined, 0],
-  ["", "type: vlogs", undefined, 1],
+  ["", "type: vlogs", ".offset(30s)", 0],
+  ["", "type: vlogs, eval_delay: 5s", ".offset(5s)", 0],
   ["", "type: vlogs, eval_delay: 0s", undefined, 0],
+  ["", "type: loki", undefined, 0],
+  ['[prometheus-rules]\nvlogs-eval-delay = "0s"', "type: vlogs", undefined, 1],
 ])("with %p, a group with %p has %p and %i notes", (top, keys, offset, count) => {
   const content = `groups: [{name: g, ${keys}, rules: [{alert: A, expr: x}, {alert: B, expr: y}]}]`;
   const file = { path: "a.yml", stem: "a", content };

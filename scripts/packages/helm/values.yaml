@@ -17,7 +17,6 @@ imagePullSecrets: []
 config:
   default-retention-policy: autogen
   alert:
-    global-once: true
     # The number of members that own each topic. It applies only if route-topics is empty. `defaults`
     # of "1.4" or later sets route-topics, so all members then own every topic.
     redundancy: 3

@@ -142,10 +142,7 @@ export interface AckServiceDeps {
   /** Returns the shortest `ack-timeout` of the handlers that match the alert, in ms. */
   timeoutMs(topic: string, state: EventState): number | undefined;
   /** See `stale-acks.ts`. */
-  readonly expiresStale?: boolean | undefined;
   readonly onCallFor: OnCallFor;
-  /** True if another tool has raised the alert, rather than a rule. */
-  readonly isPosted: (state: EventState) => boolean;
   /** Makes a handler send the alert once, even if several owners call this. */
   ask(alert: AlertName, handler: string): void;
   /** Forwards the acknowledgement, once, to incident services such as PagerDuty. */
@@ -287,8 +284,7 @@ export class AckService implements AckDefinitions {
     const details = { who, handler, ...note, ...(viaLink && note.text && { viaLink }) };
     // Whoever pages someone by hand has not responded to anything.
     const isResponse = held === undefined && !isPageOfPerson(alert);
-    const { expiresStale, onCallFor } = this.#deps;
-    const expires = expiresStale && onCallFor(alert.topic, state, at.ms) !== undefined;
+    const expires = this.#deps.onCallFor(alert.topic, state, at.ms) !== undefined;
     const waiting = expires ? awaitingAnswer(ack, at.ms) : ack;
     const edit = await this.#save({ ...waiting, asked }, state, [
       ...(isResponse ? [acknowledgedAction({ ...ack, comment: "" })] : []),
@@ -304,7 +300,7 @@ export class AckService implements AckDefinitions {
   /** Call it for each event that a topic has accepted. */
   eventAccepted(event: OwnedEvent, previousLevel: Level): void {
     if (previousLevel !== OK || event.level === OK || event.kind === "resend") return;
-    const { acks, actions, clock, expiresStale, isPosted, onCallFor } = this.#deps;
+    const { acks, actions, clock, onCallFor } = this.#deps;
     const ack = acks.last(event.topic, event.id);
     if (ack === undefined || !isLater(event.time, ack.seen)) return;
     // The topic's state is updated after this call.
@@ -312,8 +308,7 @@ export class AckService implements AckDefinitions {
       if (acks.of(event.topic, event.id) !== ack) return;
       const nowMs = clock.now().ms;
       const state = stateOf(event);
-      const endsWithShift = expiresStale || (event.topic === RULES_TOPIC && isPosted(state));
-      if (endsWithShift && hasShiftEnded(ack, state, nowMs, onCallFor)) {
+      if (hasShiftEnded(ack, state, nowMs, onCallFor)) {
         // Every owner writes this change, and the event's time is equal on all of them.
         const ended = endingAt(ack, Math.max(ack.at.ms, Math.min(dataTimeOf(event).ms, nowMs)));
         acks.put(ended);
@@ -325,7 +320,7 @@ export class AckService implements AckDefinitions {
   /** Call it when the job of a firing alert has failed once more. */
   async failedAgain(alert: AlertName, state: EventState, atMs: number): Promise<void> {
     const ack = this.of(alert, state);
-    if (this.#deps.expiresStale && ack !== undefined && isEndedByFailure(ack, atMs))
+    if (ack !== undefined && isEndedByFailure(ack, atMs))
       await this.#save(endingAt(ack, atMs), state, []);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Implements `[alert] expire-stale-acks`, so that an acknowledgement cannot hide a problem for ever.
- * Each case only sets the acknowledgement's `until`, which every release understands.
+ * Expires acknowledgements, so that they cannot hide a problem for ever. Each case only sets the
+ * acknowledgement's `until`.
  */
 
 import type { EventState } from "../events/event.ts";

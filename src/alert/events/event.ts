@@ -153,6 +153,8 @@ interface SingleEventFields extends EventFields {
    * extends a known incident is for the receivers whose delay has kept that incident from them.
    */
   readonly caughtUpFor?: "programs" | "people" | "delayed" | "nobody";
+  /** No handler, global receiver or later node takes the alert. See `untaken-alerts.ts`. */
+  readonly isUntaken?: true;
   /** The duration of the longest incident that a summary reports, or that a firing alert has had. */
   readonly lastedMs?: number;
   /** In a summary: the known incident that the missed periods extend, and its whole duration. */
@@ -235,6 +237,8 @@ export interface EventState {
   /** Set when the alert node has `.noRecoveries()`. */
   readonly noRecoveries?: true;
   /** See `RaisedEvent`. */
+  readonly isUntaken?: true;
+  /** See `RaisedEvent`. */
   readonly escalating?: Escalating;
   /** The alert's latest incident. Absent if there is none, or if it begins with this event. */
   readonly incident?: Incident;
@@ -272,6 +276,7 @@ export function stateOf(event: SingleEvent, incident?: Incident): EventState {
   if (event.category !== "") state.category = event.category;
   if (dataTime !== undefined) state.dataTime = dataTime;
   if (hasNoRecoveries(event)) state.noRecoveries = true;
+  if (event.isUntaken) state.isUntaken = true;
   if (event.escalating !== undefined) state.escalating = event.escalating;
   if (raisedAt !== undefined && raisedBy !== undefined) {
     state.raisedAt = raisedAt;

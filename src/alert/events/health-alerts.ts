@@ -58,6 +58,7 @@ export function healthEvent(
     series: null,
     hops: 0,
     kind: "raised",
+    isUntaken: true,
   };
 }
 

@@ -1,4 +1,4 @@
-/** Health alerts that are listed, but sent to nobody. See `[alert] notify-all-health-alerts`. */
+/** Health alerts that the previous release has raised without sending them. See `health/listed-alerts.ts`. */
 
 import type { EventMatch, MatchVerdict } from "../options/match.ts";
 import type { AlertEvent } from "./event.ts";
@@ -7,7 +7,7 @@ export const LISTED_ONLY_TAG = "kapacitor_listed_only";
 
 const NOT_SENT: MatchVerdict = {
   kind: "differs",
-  why: "this health alert is sent only with notify-all-health-alerts or report-unreached in [alert]",
+  why: "this health alert began before the upgrade, and is sent as part of rule:unreached:listed",
 };
 
 export function isListedOnly(tags: AlertEvent["tags"] | undefined): boolean {

@@ -3,7 +3,7 @@
  *
  * A kind with `global = true` is added to every node that does not use that kind itself, so
  * `.email('boss@example.com')` replaces the global recipient. `state-changes-only` applies to the
- * whole node. For `global-once`, see `delivery/handlers/global-handler-dedup.ts`.
+ * whole node. `delivery/handlers/global-handler-dedup.ts` keeps a receiver from getting an alert twice.
  */
 
 import { isRecord } from "#lib/is-record.ts";
@@ -14,8 +14,6 @@ import type { HandlerKinds } from "./handler-kinds.ts";
 export interface GlobalHandlers {
   readonly kinds: readonly HandlerKind[];
   readonly stateChangesOnly: boolean;
-  /** True if these handlers skip events that another handler sends to the same receiver. */
-  readonly isOnce: boolean;
 }
 
 export function globalHandlers(
@@ -25,8 +23,6 @@ export function globalHandlers(
 ): GlobalHandlers {
   const named = new Set(calls.map((call) => call.name));
   const added: HandlerKind[] = [];
-  const alert = services.section("alert");
-  const isOnce = isRecord(alert) && alert["global-once"] === true;
   let stateChangesOnly = false;
   for (const kind of kinds.kinds()) {
     const element = globalElement(services, kind);
@@ -35,13 +31,43 @@ export function globalHandlers(
     stateChangesOnly ||= element["state-changes-only"] === true;
     if (!named.has(kind.tick.property.name)) added.push(kind);
   }
-  return { kinds: added, stateChangesOnly, isOnce };
+  return { kinds: added, stateChangesOnly };
 }
 
 /** Returns the options of a kind's global handler. Most kinds need none. */
 export function globalOptionsOf(services: HandlerServices, kind: HandlerKind): Element | undefined {
   const element = globalElement(services, kind);
   return element && kind.globalOptions?.(element);
+}
+
+/** The chat and email services in order of preference, with the keys that name a destination. */
+const DESTINATION_KEYS: Readonly<Record<string, readonly string[]>> = {
+  slack: ["url"],
+  mattermost: ["url"],
+  teams: ["channel-url"],
+  googlechat: ["url"],
+  discord: ["url"],
+  webex: ["room-id", "to-person-email"],
+  telegram: ["chat-id"],
+  smtp: ["to"],
+};
+
+/** Returns an enabled chat or email service whose configuration has a destination. */
+export function defaultService(
+  kinds: HandlerKinds,
+  services: HandlerServices,
+): HandlerKind | undefined {
+  const [name] =
+    Object.entries(DESTINATION_KEYS).find(([section, keys]) => {
+      const elements = [services.section(section)].flat().filter(isRecord);
+      const element = elements.find((one) => isDefault(one, elements));
+      return keys.some((key) => String(element?.[key] ?? "") !== "");
+    }) ?? [];
+  return name === undefined ? undefined : kinds.kinds().find(({ kind }) => kind === name);
+}
+
+function isDefault(element: Element, elements: readonly unknown[]): boolean {
+  return element["enabled"] === true && (elements.length === 1 || element["default"] === true);
 }
 
 type Element = Readonly<Record<string, unknown>>;
@@ -56,8 +82,7 @@ function globalElement(services: HandlerServices, kind: HandlerKind): Element | 
   const elements: readonly unknown[] = Array.isArray(section) ? section : [section];
   if (!elements.some(isGlobal)) return undefined;
   const isUsable = (element: Element): boolean =>
-    kind.globalOptions !== undefined ||
-    (element["enabled"] === true && (elements.length === 1 || element["default"] === true));
+    kind.globalOptions !== undefined || isDefault(element, elements);
   return elements.filter(isGlobal).find(isUsable);
 }
 

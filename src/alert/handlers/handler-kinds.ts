@@ -45,7 +45,7 @@ export interface CheckedHandler {
   /** True if `-disable-handlers` names the kind. The handler is attached but never sends. */
   readonly isDisabled?: true;
   /** Set if `global = true` adds the handler. With `once`, routes can replace it. */
-  readonly global?: "always" | "once";
+  readonly isGlobal?: true;
   readonly routed?: Routed;
 }
 

@@ -15,7 +15,7 @@ import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { DefinitionServices } from "../ports.ts";
 import { fallbackAdvisories } from "./fallback-advisories.ts";
-import { silenceAdvisories, silentHostAdvisories } from "./missed-page-advisories.ts";
+import { silenceAdvisories } from "./missed-page-advisories.ts";
 import { pagingAdvisories } from "./paging-advisories.ts";
 import { rotaStartAdvisories } from "./rota-advisories.ts";
 import { senderAdvisories } from "./sender-advisories.ts";
@@ -70,7 +70,6 @@ const ADVISORS: readonly Advisor[] = [
   rotaStartAdvisories,
   severityTagAdvisories,
   silenceAdvisories,
-  silentHostAdvisories,
   checkSources,
   ({ tasks }, { sourceSettingAdvice }) => sourceSettingAdvice?.(tasks) ?? [],
 ];

@@ -38,7 +38,9 @@ export async function severityTagAdvisories(
           task: task.id,
           tags: { ...target.tags, severity },
         } as const;
-        const labels = routes.topics.labelsOf(target.topic, alert) ?? {};
+        const sample = routes.topics.sample(target.topic, alert, target.isTaken);
+        const labels = routes.topics.labelsOf(target.topic, sample);
+        if (labels === undefined) return undefined;
         return matchRoutes(config.route, labels).find(
           ({ receiver }) => config.rotas.get(receiver)?.length,
         );

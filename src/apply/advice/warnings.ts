@@ -67,21 +67,16 @@ export async function taskAdvice(
     : { warnings, advisories: [summary, ...advisories] };
 }
 
+/** A team cannot see the server's settings, which may keep its alerts from its routes. */
 function unroutedHints(task: StoredTask, services: Uses): readonly string[] {
-  const { routes } = services;
-  if (task.team === undefined && (routes.source === undefined || services.hasTaskTopics)) return [];
-  return alertTargets(task, services).flatMap(({ handlers, topic }) => {
-    if (handlers.length > 0) return [];
-    if (topic === "")
-      return `task ${task.id}: an alert without a topic does not reach the routes; add .topic(), or set task-topics = true in [alert]`;
-    if (
-      task.team === undefined ||
-      routes.topics.has(topic) ||
-      services.handlers.list(topic).length > 0
-    )
-      return [];
-    return `task ${task.id}: the topic ${topic} does not reach the routes; set route-topics = ["*"] in [alert]`;
-  });
+  if (task.team === undefined) return [];
+  return alertTargets(task, services).flatMap(({ handlers, topic }) =>
+    handlers.length > 0 ||
+    services.routes.topics.has(topic) ||
+    services.handlers.list(topic).length > 0
+      ? []
+      : `task ${task.id}: the topic ${topic} does not reach the routes; set route-topics = ["*"] in [alert]`,
+  );
 }
 
 /** The warnings about a saved handler, or "". */

@@ -26,6 +26,8 @@ export interface SampleAlert {
   readonly tags: Labels;
   /** Empty for a posted alert. */
   readonly task: string;
+  /** Handlers or later nodes of its script take it. */
+  readonly isTaken?: boolean;
 }
 
 type Target = Pick<Destination, "rota" | "isMissing"> & { readonly via: string };
@@ -101,7 +103,14 @@ export class Paging {
   labelsOf(alert: SampleAlert): Labels | undefined {
     const { topics } = this.#services.routes;
     const { topic } = alert;
-    return topic !== "" && topics.has(topic) ? topics.labelsOf(topic, alert) : undefined;
+    const isTaken = (): boolean =>
+      (alert.isTaken ??
+        this.targetsOf(alert.task).some((one) => one.topic === topic && one.isTaken)) ||
+      this.#handlers.has(topic) ||
+      (this.#services.globalKinds?.() ?? []).length > 0;
+    return topics.has(topic, isTaken)
+      ? topics.labelsOf(topic, { ...alert, isUntaken: true })
+      : undefined;
   }
 
   reach(alert: SampleAlert, target?: AlertTarget, visit?: RouteVisitor): Reach {
@@ -196,6 +205,9 @@ export function formatDestinations(all: readonly Destination[]): readonly string
 }
 
 /** The alerts of a rule at each level, without the tags of its data. */
-export function alertsOf(task: string, { levels, tags, topic }: AlertTarget): SampleAlert[] {
-  return levels.map((level) => ({ topic, id: "", level, tags, task }));
+export function alertsOf(
+  task: string,
+  { isTaken, levels, tags, topic }: AlertTarget,
+): SampleAlert[] {
+  return levels.map((level) => ({ topic, id: "", level, tags, task, isTaken }));
 }

@@ -147,6 +147,10 @@ async function printAdded(address: string, context: CommandContext) {
   if (dryRun !== undefined) return;
   const cluster = await api.call("GET /cluster");
   await warnIfUnencrypted(cluster, context);
+  const { recipients = [] } = await api.call("GET /alerts/routes", {
+    query: { topic: "kapacitor" },
+  });
+  if (recipients.length === 0) await printWarning(environment, NO_HEALTH_RECEIVER);
   if (!environment.errIsTerminal) return;
   await printMessage(
     environment,
@@ -154,6 +158,9 @@ async function printAdded(address: string, context: CommandContext) {
     `${address} joined the cluster, which now has ${cluster.members.length} members.`,
   );
 }
+
+const NO_HEALTH_RECEIVER =
+  "nobody would hear of a dead member, because health alerts have no receiver; add a handler to the topic kapacitor, load routes, or configure a chat or email service";
 
 const RPC_PORT = 9091;
 

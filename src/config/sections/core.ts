@@ -50,23 +50,8 @@ export const alert = defineSection({
     "deduplicate-inline": flag(true, {
       doc: "For handlers that are defined in a script, send each notification once per cluster instead of once per member.",
     }),
-    "global-once": flag(false, {
-      doc: "Prevent duplicates at services that have `global = true`. If another handler already sends an alert to such a service, Kapacitor does not send a second copy. With this setting, global services also get health alerts and alerts from Prometheus.",
-    }),
     "route-topics": texts([], {
-      doc: "Topics whose alerts are routed by alertmanager.yml, in addition to the topic `prometheus`. Each entry is a pattern, such as `*`. If the list is not empty, `redundancy` is ignored, and all members are responsible for every topic.",
-    }),
-    "reopen-groups": flag(false, {
-      doc: "When a new alert joins a group that was acknowledged in Kapacitor, reopen the group's incident in PagerDuty or Opsgenie. If false, PagerDuty and Opsgenie page nobody for the new alert.",
-    }),
-    "expire-stale-acks": flag(false, {
-      doc: "Expire an acknowledgement if the alert is reassigned and the new assignee does not respond. An acknowledgement also expires if the alert fires again after the assignee's shift has ended. For a cron job, the acknowledgement expires if the job fails again more than 12 hours after the alert was acknowledged.",
-    }),
-    "list-open-incidents": flag(false, {
-      doc: "List the firing critical incidents of a rota in its shift reminders and handoff announcements, each with its assignee, snooze or silence.",
-    }),
-    "task-topics": flag(false, {
-      doc: "If a script has no topic and no handlers, publish its alerts to the topic `task.ID`, so that alertmanager.yml can route them.",
+      doc: "Patterns, such as `*`, of the topics whose alerts all go through the routes, in addition to the topic `prometheus`. With a list, `redundancy` is ignored. If the list is empty, the routes get each alert that no handler, global receiver or later node takes.",
     }),
     "fail-skipped-routes": flag(false, {
       doc: "`kapacitor apply` skips an alertmanager.yml that was exported from another cluster. If this key is true, a skipped file always makes the command fail. If false, the command fails only when this cluster has no routes of its own.",
@@ -89,47 +74,11 @@ export const alert = defineSection({
     "source-alerts": flag(false, {
       doc: "When a database is down or returns partial results, raise one critical health alert for the database instead of one per rule. With this setting, a failed query neither fires nor resolves a `deadman` (no data) alert.",
     }),
-    "notify-all-health-alerts": flag(false, {
-      doc: "Send notifications for the health alerts about overload, unusable data and incomplete notifications. If false, these alerts appear in the alert list but notify nobody. If true, the heartbeat also reports a failure while the server is overloaded.",
-    }),
-    "report-unreached": flag(false, {
-      doc: "Send a daily summary of the critical alerts that reached nobody. Also send a health alert when alerts from other tools are rejected. If false, the summary and this health alert appear in the alert list but notify nobody. If true, the heartbeat also reports a failure while a health alert cannot reach anybody.",
-    }),
     "silent-after": duration(SILENT_AFTER, {
       doc: "Raise a health alert when a task has received no data for this long. The same limit applies to each database that a task reads. 0 disables the check.",
     }),
     "silent-after-min": duration(15 * MINUTE, {
       doc: "Minimum time without data before a rule is reported as having lost its data. Kapacitor waits longer for data that normally has long gaps. For example, if gaps of one hour are normal, Kapacitor waits three hours. If `silent-after` is set, it is used instead of this key.",
-    }),
-    "report-unusable-input": flag(false, {
-      doc: "Send a health alert when a rule cannot use its data, for example because labels stop matching or timestamps do not advance. If false, the alert appears in the alert list but notifies nobody.",
-    }),
-    "report-lost-input": flag(false, {
-      doc: "Send a health alert when a rule stops receiving data. If false, the alert appears in the alert list but notifies nobody.",
-    }),
-    "report-exceeded-limits": flag(false, {
-      doc: "Send a health alert immediately when a rule produces more alerts than its `limit` allows. The health alert has the same severity as the alerts that were ignored because of the limit. If false, the rule is reported like any other failing rule.",
-    }),
-    "follow-up-health-alerts": flag(false, {
-      doc: "Raise a follow-up health alert when a reported problem spreads to another rule or sender. If false, only the text of the first health alert changes.",
-    }),
-    "summarize-whole-day": flag(false, {
-      doc: "Add resolved alerts to the daily summary (see `report-unreached`). With this setting, the summary also leaves out alerts that are muted on purpose.",
-    }),
-    "report-doubled-senders": flag(false, {
-      doc: "Send a health alert when an agent keeps writing to two partitions of the cluster. If false, the alert appears in the alert list but notifies nobody.",
-    }),
-    "report-expiring-credentials": flag(false, {
-      doc: "Send a health alert before an active API token or a server certificate expires. Also send one when a sender uses an expired token. If false, the alert is listed but notifies nobody.",
-    }),
-    "report-stale-data": flag(false, {
-      doc: "Make the daily summary (see `report-unreached`) list firing alerts that have had no data for a week. With this setting, `report-lost-input` also applies to stream rules that use `.missingData('resolve', DURATION)`.",
-    }),
-    "report-rejected-emails": flag(false, {
-      doc: "Send a health alert when emails to a revoked, expired or unknown token keep being rejected. If false, the alert is listed but notifies nobody.",
-    }),
-    "critical-kafka-alerts": flag(false, {
-      doc: "Make the health alert critical when Kafka cannot be read, or when lag keeps silent hosts from being reported. If false, an outage or a lag is a warning.",
     }),
     "disk-free-min": text("256m", {
       numbers: true,
@@ -146,14 +95,14 @@ export const alert = defineSection({
       min: 0,
       doc: "Raise a health alert when a task fires more than this many alerts in an hour. 0 disables the check.",
     }),
-    "history-retention": duration(720 * HOUR, {
+    "history-retention": duration(366n * 24n * BigInt(HOUR), {
       doc: "How long alert history is kept. 0 disables the history.",
     }),
     "history-max-size": text("64m", {
       numbers: true,
       doc: "Maximum disk space for alert history. Give bytes, or a number with the suffix k, m or g. Old alerts that paged nobody are deleted first.",
     }),
-    charts: flag(false, {
+    charts: flag(true, {
       doc: "Add a chart of the last hour to the notifications of services that accept images.",
     }),
     "subject-style": text("kapacitor", {
@@ -168,6 +117,25 @@ export const alert = defineSection({
       doc: "Environment variables that receivers of the main alertmanager.yml may read, as in `api_url: ${env:SLACK_URL}`. List only the variables that receivers need, because anyone who can define a handler could obtain their values.",
     }),
   },
+  retired: [
+    "critical-kafka-alerts",
+    "expire-stale-acks",
+    "follow-up-health-alerts",
+    "global-once",
+    "list-open-incidents",
+    "notify-all-health-alerts",
+    "reopen-groups",
+    "report-doubled-senders",
+    "report-exceeded-limits",
+    "report-expiring-credentials",
+    "report-lost-input",
+    "report-rejected-emails",
+    "report-stale-data",
+    "report-unreached",
+    "report-unusable-input",
+    "summarize-whole-day",
+    "task-topics",
+  ],
   validate([element]) {
     const relative = element?.["secret-dirs"].find((dir) => !isAbsolute(dir));
     if (relative !== undefined)
@@ -199,7 +167,7 @@ export const http = defineSection({
       doc: "What clients may do while `auth-enabled` is false. With `full`, clients are not restricted. With `alerts`, clients have only the permissions `respond` and `post_alerts`. They can also make the server reload its files.",
     }),
     "log-enabled": flag(true, { doc: "Log requests." }),
-    "log-routine-requests": flag(true, {
+    "log-routine-requests": flag(false, {
       doc: "Also log successful writes of points, pings, health probes, and the web UI's read requests. With 200 hosts, this adds about 500 MB a day.",
     }),
     "write-tracing": flag(false, { doc: "Log the body of every write request." }),
@@ -302,9 +270,6 @@ export const task = defineSection({
     "forget-silent": flag(false, {
       doc: "Discard a task's state for a group of series that has had no data for far longer than usual. Discarding the state can change the task's results if the group's data returns. Groups with a firing alert are kept.",
     }),
-    "compare-hosts": flag(false, {
-      doc: "Let `.missingData('fire', DURATION)` fire when one host stops reporting while other hosts continue. This applies to rules that group only by `host`.",
-    }),
     "memory-limit": text("0", {
       numbers: true,
       doc: "Soft limit for the memory of the process. When usage reaches 80% of the limit, tasks discard the state of the series that have been idle longest. Give bytes, or a number with the suffix k, m or g. With 0, the only limit is the free memory of the host or container.",
@@ -324,6 +289,7 @@ export const task = defineSection({
       doc: "Maximum number of concurrent batch queries per database.",
     }),
   },
+  retired: ["compare-hosts"],
   validate([element]) {
     const size = element?.["memory-limit"] ?? "";
     if (byteSize(size) !== undefined) return undefined;
@@ -358,7 +324,7 @@ export const logging = defineSection({
   doc: "Log destination and level.",
   fields: {
     file: text("STDERR", { doc: "Log destination: STDERR, STDOUT or a file path." }),
-    level: text("DEBUG", {
+    level: text("INFO", {
       doc: "Log level: DEBUG, INFO, WARN or ERROR. Any other value is treated as DEBUG.",
     }),
   },

@@ -1,14 +1,13 @@
 /** The `[prometheus-rules]` section: defaults for rule files, and the levels of severities. */
 
 import { MINUTE, SECOND } from "#lib/duration.ts";
-import { duration, flag, text, texts, type ValuesOf } from "../field.ts";
+import { duration, text, texts, type ValuesOf } from "../field.ts";
 import { defineSection, inSection } from "../section.ts";
 
 export const RULE_DEFAULTS = {
-  "all-documents": false,
-  "alertgroup-label": "none",
+  "alertgroup-label": "vmrule",
   "evaluation-interval": MINUTE,
-  "vlogs-eval-delay": 0,
+  "vlogs-eval-delay": 30 * SECOND,
   "critical-severities": [
     "critical",
     "crit",
@@ -18,14 +17,14 @@ export const RULE_DEFAULTS = {
     "disaster",
     "error",
     "high",
+    "P1",
+    "sev1",
+    "urgent",
   ],
   "info-severities": ["info", "informational", "notice", "low", "none", "debug"],
 } as const;
 
 const fields = {
-  "all-documents": flag(RULE_DEFAULTS["all-documents"], {
-    doc: "Reads all YAML documents of a plain rule file. Prometheus reads only the first.",
-  }),
   "alertgroup-label": text(RULE_DEFAULTS["alertgroup-label"], {
     zero: RULE_DEFAULTS["alertgroup-label"],
     oneOf: ["none", "vmrule", "all"],
@@ -35,10 +34,10 @@ const fields = {
     doc: "Evaluation interval for rule groups that do not set their own `interval`.",
   }),
   "vlogs-eval-delay": duration(RULE_DEFAULTS["vlogs-eval-delay"], {
-    doc: "Default `eval_delay` for VictoriaLogs rule groups, which gives late log lines time to arrive. vmalert uses `30s`.",
+    doc: "Default `eval_delay` for VictoriaLogs rule groups, which gives late log lines time to arrive.",
   }),
   "critical-severities": texts(RULE_DEFAULTS["critical-severities"], {
-    doc: "Values of the `severity` label that map to the level CRITICAL. They are case-insensitive.",
+    doc: "Values of the `severity` label that map to the level CRITICAL. They are case-insensitive. The default leaves out the values that `info-severities` lists.",
   }),
   "info-severities": texts(RULE_DEFAULTS["info-severities"], {
     doc: "Values of the `severity` label that mean INFO. All other values mean WARNING.",
@@ -47,6 +46,18 @@ const fields = {
 
 export type RulesConfig = ValuesOf<typeof fields>;
 
+/** Values that the user has chosen as informational are not critical by default. */
+export function resolveSeverities(
+  rules: Record<string, unknown>,
+  isSet: (key: string) => boolean,
+): void {
+  if (isSet("critical-severities")) return;
+  const info = new Set([rules["info-severities"]].flat().map((one) => String(one).toLowerCase()));
+  rules["critical-severities"] = RULE_DEFAULTS["critical-severities"].filter(
+    (one) => !info.has(one.toLowerCase()),
+  );
+}
+
 /** Severities become part of a regular expression in generated scripts. */
 const SEVERITY = /^[\p{L}\p{N}_ -]+$/u;
 
@@ -54,6 +65,7 @@ export const prometheusRules = defineSection({
   name: "prometheus-rules",
   doc: "Settings for Prometheus rule files, and for alerts that Prometheus sends to Kapacitor. After you change these settings, apply the rule files again.",
   fields,
+  retired: ["all-documents"],
   validate([element]) {
     if (element === undefined) return undefined;
     if (element["evaluation-interval"] < SECOND) {

@@ -134,8 +134,6 @@ function apiServices(parts: ApiDeps): HttpServices {
     overruled: tasks.agreement.overruled,
     shared: tasks.shared,
     sharesByDefault: config.cluster["share-by-default"],
-    hasTaskTopics: config.alert["task-topics"],
-    comparesHosts: config.task["compare-hosts"],
     transactions: tasks.transactions,
     language: tasks.services.language,
     topics: delivery.topics,

@@ -49,11 +49,9 @@ export function openRuleInputs(
     outside.prometheus.choice.isForLogs(cluster, text);
   const acceptedLosses = new AcceptedLosses(records.of(acceptedLoss), clock);
   const { influxSchemas } = outside;
-  // Without the setting, an upgrade sends InfluxDB no further queries.
-  const schemas = alert["report-unusable-input"] ? influxSchemas : undefined;
   const inputWatch = new InputWatch({
     accepted: acceptedLosses,
-    diagnose: (sample, input) => diagnoseInput(sample, input, { engine, schemas }),
+    diagnose: (sample, input) => diagnoseInput(sample, input, { engine, schemas: influxSchemas }),
     clock,
     store,
     probes,
@@ -62,9 +60,6 @@ export function openRuleInputs(
     settings: {
       silentMs: milliseconds(alert["silent-after"]),
       minMs: milliseconds(alert["silent-after-min"]),
-      reportsLoss: alert["report-lost-input"],
-      reportsUnusable: alert["report-unusable-input"],
-      reportsFaults: alert["notify-all-health-alerts"],
       misdirectedMs: 10 * milliseconds(alert["trouble-after"]),
       ownDatabase: config.stats.database,
     },

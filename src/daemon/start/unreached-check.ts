@@ -9,11 +9,7 @@ import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts"
 import { alertTargets } from "#tasks/alert-targets.ts";
 import type { Features } from "../features.ts";
 
-export function unreachedCheck(
-  features: Features,
-  clock: Clock,
-  coversDay = false,
-): UnreachedCheck {
+export function unreachedCheck(features: Features, clock: Clock): UnreachedCheck {
   const { alerting, engine, tasks } = features;
   const { reports, topics } = alerting.alerts;
   return new UnreachedCheck({
@@ -21,7 +17,6 @@ export function unreachedCheck(
     alerts: topics,
     reports,
     rules: engine.engine.rules,
-    coversDay,
     topics: () =>
       topics
         .list("", CRITICAL)

@@ -21,8 +21,6 @@ interface PagerGroup {
   readonly hasUnsentAlert: boolean;
   /** The incident may be acknowledged at the pager, although one of its alerts needs a response. */
   readonly hidesOpenAlert: boolean;
-  /** A fallback always reopens for such an alert, and a route only with `reopen-groups`. */
-  readonly reopensForOpenAlert: boolean;
 }
 
 export type PagerAction = "acknowledge" | "reopen" | "none";
@@ -34,7 +32,5 @@ export function pagerAction({
   isFullyAcknowledged,
 }: PagerIncident): PagerAction {
   if (hasUnsentAck && isFullyAcknowledged && !group?.hasUnsentAlert) return "acknowledge";
-  if (hasEndedAck) return "reopen";
-  if (group?.hidesOpenAlert && group.reopensForOpenAlert) return "reopen";
-  return "none";
+  return hasEndedAck || group?.hidesOpenAlert ? "reopen" : "none";
 }

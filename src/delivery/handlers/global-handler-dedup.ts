@@ -1,15 +1,18 @@
 /**
- * Implements `global-once`: a global handler skips an event that another handler sends to the same
- * receiver. That handler can be in the script, in its named topic, or in a topic that the event is
+ * A global handler skips an event that another handler sends to the same receiver.
+ * That handler can be in the script, in its named topic, or in a topic that the event is
  * published to. With `route-topics`, it also skips the alerts of routed topics.
  */
 
 import type { AlertEvent } from "#alert/events/event.ts";
-import { type Level, OK } from "#alert/level.ts";
+import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { LEFT_TO_ROUTES } from "#alert/traces/trace-reasons.ts";
+import { factsOf } from "#domain/service-names.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import { hasHandlers } from "./untaken-alerts.ts";
 
 interface DedupContext extends Pick<DeliveryContext, "clock" | "routing"> {
   readonly registry: Pick<DeliveryContext["registry"], "findToSend" | "of">;
@@ -34,9 +37,46 @@ export class GlobalHandlerDedup {
   unlessInTopic(topic: string, id: string, isGlobal: (id: string) => boolean): EventMatch {
     // If two global handlers have the same receiver, the first one sends.
     const isSkipped = (other: string): boolean => isGlobal(other) && other >= id;
-    return this.#unlessSentBy(topic, id, (event, level) =>
+    const match = this.#unlessSentBy(topic, id, (event, level) =>
       this.#ofTopic(event, level, new Set(), isSkipped),
     );
+    if (topic !== HEALTH_TOPIC) return match;
+    // A health warning wakes nobody if another receiver gets it.
+    return (event, previousLevel) => {
+      if (event.level === CRITICAL || !this.#wakes(topic, id) || this.#isOpen(topic, id, event))
+        return match(event, previousLevel);
+      const other = [
+        ...this.#context.registry
+          .of(topic)
+          .filter(({ identity }) => isGlobal(identity.id) && !this.#wakes(topic, identity.id)),
+        ...this.#ofTopic(event, previousLevel, new Set(), isGlobal),
+      ].find(isReceiver);
+      if (other === undefined) return match(event, previousLevel);
+      return { kind: "differs", why: `the handler ${other.identity.id} gets this health warning` };
+    };
+  }
+
+  /** Returns the match for a handler that gets only the alerts that no handler or route takes. */
+  unlessTaken(topic: string, id: string): EventMatch {
+    return (event, previousLevel) => {
+      const { registry, routing } = this.#context;
+      const isTaken = hasHandlers(registry, topic) || routing.routesOf(event).length > 0;
+      return !isTaken || this.#isOpen(topic, id, event)
+        ? MATCHES_ALL(event, previousLevel)
+        : { kind: "differs", why: "a handler or route takes this health alert" };
+    };
+  }
+
+  #wakes(topic: string, id: string): boolean {
+    const { wakes } =
+      factsOf(this.#context.registry.findToSend(topic, id)?.identity.kind ?? "") ?? {};
+    return wakes === "yes" || wakes === "if called";
+  }
+
+  /** A receiver that has got an alert also needs its other levels and its recovery. */
+  #isOpen(topic: string, id: string, event: AlertEvent): boolean {
+    const handler = this.#context.registry.findToSend(topic, id);
+    return (handler?.log.records.get(event.id)?.sentLevel ?? OK) !== OK;
   }
 
   #unlessSentBy(
@@ -47,9 +87,10 @@ export class GlobalHandlerDedup {
     return (event, previousLevel) => {
       // Checked for each event, so that events which the other handler's `match` rejects are sent.
       const handler = this.#context.registry.findToSend(own, id);
-      // An alert that the receiver got before its topic was routed still needs its recovery.
-      const isOpen = (handler?.log.records.get(event.id)?.sentLevel ?? OK) !== OK;
-      if (!isOpen && this.#context.routing.replacesGlobals(event.shownIn ?? own, event.tags))
+      if (
+        !this.#isOpen(own, id, event) &&
+        this.#context.routing.replacesGlobals(event.shownIn ?? own, event.tags)
+      )
         return { kind: "differs", why: LEFT_TO_ROUTES };
       const left = new Set(handler?.receivers({ event, previousLevel }));
       if (left.size === 0) return MATCHES_ALL(event, previousLevel);
@@ -109,4 +150,9 @@ export class GlobalHandlerDedup {
       .find(({ handler }) => handler === identity.id);
     return method !== undefined && method.afterMs + steps.afterMs() <= 0;
   }
+}
+
+/** False for handlers that only log an alert or pass it on. */
+function isReceiver({ checked, external }: ActiveHandler): boolean {
+  return external && checked?.kind.isLog !== true;
 }

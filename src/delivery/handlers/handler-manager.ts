@@ -12,6 +12,7 @@ import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handlers/hand
 import { OK } from "#alert/level.ts";
 import { tinyDuration } from "#alert/options/options.ts";
 import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { HandlerTable } from "#topics/ports.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -42,6 +43,8 @@ export class HandlerManager implements HandlerTable {
   readonly onCall: OnCallHandlers;
   /** `sync` must be called once at the start. */
   readonly global: GlobalTopicHandlers;
+  /** Called after a change of the defined handlers or of the global receivers. */
+  onChange = (): void => {};
   readonly #context: DeliveryContext;
   readonly #deps: HandlerManagerDeps;
   readonly #globalDedup: GlobalHandlerDedup;
@@ -111,12 +114,14 @@ export class HandlerManager implements HandlerTable {
     const handler = registry.find(topic, id);
     if (handler !== undefined) lifecycle.defined(handler, spec);
     this.onCall.handlerChanged(topic, id);
+    if (routing === undefined) this.onChange();
   }
 
   remove(topic: string, id: string): void {
     this.onCall.remove(topic, id);
     this.#detach(topic, id);
     this.onCall.handlerChanged(topic, id);
+    if (!isOfRoute(id)) this.onChange();
   }
 
   #attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): ActiveHandler {
@@ -153,6 +158,7 @@ export class HandlerManager implements HandlerTable {
       if (names.has(handler.identity.kind)) this.#deps.lifecycle.reconfigured(handler);
     }
     this.global.sync();
+    this.onChange();
   }
 
   // Inline handlers.
@@ -225,8 +231,8 @@ export class HandlerManager implements HandlerTable {
     for (const kind of globals.kinds) {
       const handler = kinds.inlineOf(kind, globalOptionsOf(services, kind) ?? {});
       const id = inlineId(kind.kind, checked.length);
-      const match = globals.isOnce ? dedup.unless(topic, named, id) : handler.match;
-      checked.push({ ...handler, match, global: globals.isOnce ? "once" : "always" });
+      const match = dedup.unless(topic, named, id);
+      checked.push({ ...handler, match, isGlobal: true });
     }
     return checked;
   }

@@ -71,7 +71,6 @@ function forPager(delivery: Delivery, facts: HandlerServices["facts"]): Delivery
     group: {
       hasUnsentAlert: needsAnswer(event),
       hidesOpenAlert: joinsAcknowledged(delivery, facts),
-      reopensForOpenAlert: true,
     },
   });
   if (action === "reopen") return { ...delivery, reopens: true };

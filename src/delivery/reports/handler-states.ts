@@ -30,7 +30,7 @@ export function handlerStatesOf(
     const { topic, id, shownIn = topic } = handler.identity;
     const { health = "unused", waiting = 0 } = reports[i] ?? {};
     const { reason } = handler;
-    const isReplaced = handler.checked?.global === "once" && routing.replacesGlobals(shownIn, {});
+    const isReplaced = handler.checked?.isGlobal && routing.replacesGlobals(shownIn, {});
     // A replaced handler still sends the recoveries of its earlier alerts, and may fail at that.
     if (topic === PEOPLE_TOPIC || (isReplaced && waiting === 0 && health !== "failing")) return [];
     const key = attemptsKey(topic, id);
@@ -103,6 +103,6 @@ function describe(
 
 function sourceOf({ checked, identity: { id, topic } }: ActiveHandler): HandlerState["source"] {
   if (isOfRoute(id)) return "route";
-  if (checked?.global !== undefined || id.startsWith("global:")) return "configuration";
+  if (checked?.isGlobal || id.startsWith("global:")) return "configuration";
   return isInlineTopicId(topic) ? "script" : "handler";
 }

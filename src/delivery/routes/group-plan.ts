@@ -72,7 +72,7 @@ export function planOf(
 
 /** `firing` are the unmuted alerts, and `ack` is set if all alerts at the pager are acknowledged. */
 function actionAtPager(
-  { acks, routing }: RoutesContext,
+  { acks }: RoutesContext,
   { ackMs, alerts }: GroupEntry,
   firing: readonly PlannedAlert[],
   ack: Acknowledgement | undefined,
@@ -93,7 +93,6 @@ function actionAtPager(
     group: {
       hasUnsentAlert: firing.some(({ isNews }) => isNews),
       hidesOpenAlert: covered.some(needsResponse),
-      reopensForOpenAlert: routing.options?.reopensGroups === true,
     },
   });
 }

@@ -73,7 +73,7 @@ export class RouteGroups {
         ),
     });
     context.topics.isGrouped = (topic, id, level) =>
-      deps.routedTopics.has(topic) &&
+      context.routing.isRouted(topic) &&
       this.groups.alert(instanceOf(topic, id, level).key)?.topic === topic;
   }
 
@@ -91,7 +91,7 @@ export class RouteGroups {
 
   /** Returns the instances of an alert that are in a group. With `alert`, it looks up fewer. */
   grouped(topic: string, id: string, alert?: Routable): readonly GroupedAlert[] {
-    if (!this.#deps.routedTopics.has(topic)) return [];
+    if (!this.#context.routing.isRouted(topic)) return [];
     return this.#instancesOf(topic, id, alert).flatMap(({ key }) => this.groups.alert(key) ?? []);
   }
 
@@ -320,7 +320,9 @@ export class RouteGroups {
   /** Without a state, it returns every instance that the alert could have. */
   #instancesOf(topic: string, id: string, state?: Routable): readonly AlertInstance[] {
     const { routedTopics } = this.#deps;
-    const hasLevels = state ? routedTopics.hasLevelLabels(topic, state) : routedTopics.isConfigured;
+    const hasLevels = state
+      ? routedTopics.hasLevelLabels(topic, state)
+      : routedTopics.isConfigured || topic !== RULES_TOPIC;
     if (!hasLevels) return [instanceOf(topic, id)];
     const byLevel = FIRING_LEVELS.map((level) => instanceOf(topic, id, level));
     return state || topic !== RULES_TOPIC ? byLevel : [instanceOf(topic, id), ...byLevel];

@@ -99,11 +99,11 @@ export class AlertStatus {
 
   /** False if the end of the node's input is a recovery, or is expected. */
   get needsInput(): boolean {
-    const { context, options } = this.#deps;
+    const { options } = this.#deps;
     if (this.hasOptionalInput) return false;
     if (options.missingData !== "resolve") return true;
     // With a duration, a series resolves only while others still arrive.
-    return options.missingAfter !== undefined && context.services.reportsStaleData === true;
+    return options.missingAfter !== undefined;
   }
 
   /** True if the node's query returns only the series that have a problem. */

@@ -13,6 +13,7 @@ import type { AlertPort } from "../ports.ts";
 import type { Placement } from "../replication/ports.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
+import { feedsNodes } from "./task-topics.ts";
 
 export class AlertTopics {
   readonly #alerts: AlertPort;
@@ -26,6 +27,8 @@ export class AlertTopics {
   /** The inline topic's name, even if the node has no handlers. */
   readonly #ownName: string;
   readonly #noRecoveries: boolean;
+  /** Added to the events of the named topic, whose handlers may still take them. */
+  readonly #untaken: Pick<RaisedEvent, "isUntaken"> | undefined;
 
   /** Opens the inline topic if the node has or had handlers, and closes it when the task stops. */
   constructor(options: AlertOptions, context: NodeContext, hasHandlers: boolean) {
@@ -39,6 +42,8 @@ export class AlertTopics {
     this.#own = own;
     this.#named = options.topic;
     this.#noRecoveries = options.noRecoveries;
+    const isTaken = hasHandlers || feedsNodes(definition, context.script());
+    this.#untaken = isTaken ? undefined : { isUntaken: true };
     context.onStop(() => {
       if (hasHandlers || !alerts.isBlank(this.#ownName)) alerts.closeInline(this.#ownName);
       alerts.taskStopped(task.id);
@@ -168,8 +173,8 @@ export class AlertTopics {
     const publishIn = (topic: string, scope: "cluster" | "local"): void => {
       if (topic === "") return;
       const placed = place ? place(event, this.#stateBefore(event, topic)) : event;
-      const twin = scope === "local" ? this.#twin : undefined;
-      if (placed !== undefined) this.#alerts.publish({ ...placed, topic, ...twin }, scope, behind);
+      const own = scope === "local" ? this.#twin : this.#untaken;
+      if (placed !== undefined) this.#alerts.publish({ ...placed, topic, ...own }, scope, behind);
     };
     const known = isInlineNotified ? this.#alerts.lastState(this.#own, event.id) : undefined;
     if (known !== undefined) this.#alerts.remember(this.#own, { ...known, ...this.#twin });

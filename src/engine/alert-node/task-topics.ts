@@ -1,6 +1,6 @@
 /**
- * The topics that `[alert] task-topics` gives to alert nodes without a topic or handlers. Each node
- * has its own, because the default alert IDs of two nodes can be equal.
+ * The topics of alert nodes that name no topic and no handler. Each node has its own, because the
+ * default alert IDs of two nodes can be equal.
  */
 
 import type { NodeDefinition } from "#tick/environment.ts";
@@ -9,6 +9,13 @@ import { type AlertOptions, readAlertOptions } from "./alert-options.ts";
 
 export function hasNoDestination({ handlers, topic }: AlertOptions): boolean {
   return topic === "" && handlers.length === 0;
+}
+
+/** True if another node gets the node's output. `stats` and its `noop` only count it. */
+export function feedsNodes(node: NodeDefinition, nodes: readonly NodeDefinition[]): boolean {
+  return nodes.some(
+    ({ parents, type }) => parents.includes(node) && !["noop", "stats"].includes(type.method),
+  );
 }
 
 /** Returns `task.ID` for the first such node, `task2.ID` for the second, and so on. */

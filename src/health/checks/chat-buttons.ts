@@ -12,7 +12,6 @@ export const chatButtons: HealthCheck = {
       advice: "check the chat service's token and the log; see kapacitor help chat",
     },
   ],
-  sentWith: ["notify-all-health-alerts"],
   delay: "trouble-after",
 };
 

@@ -16,7 +16,6 @@ export const evictions: HealthCheck = {
       advice: "give it more memory, or set [task] groups-max",
     },
   ],
-  sentWith: "always",
   delay: "none",
   redetectMs: () => HOUR_MS,
 };
@@ -29,7 +28,6 @@ export const idleGroups: HealthCheck = {
       advice: "give it more memory, or set [task] groups-max",
     },
   ],
-  sentWith: ["notify-all-health-alerts"],
   delay: "trouble-after",
 };
 

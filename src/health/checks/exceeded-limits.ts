@@ -17,7 +17,6 @@ export const exceededLimits: HealthCheck = {
       advice: "look at the rule's result, and raise its limit if so many alerts are expected",
     },
   ],
-  sentWith: "always",
   delay: "none",
   redetectMs: () => HOUR_MS,
 };

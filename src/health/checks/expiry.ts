@@ -29,7 +29,6 @@ export const expiringTokens: HealthCheck = {
       advice: REPLACE_TOKEN,
     },
   ],
-  sentWith: ["report-expiring-credentials"],
   delay: "none",
   redetectMs: () => 0,
 };
@@ -42,7 +41,6 @@ export const expiringCertificates: HealthCheck = {
       advice: "replace the certificate's file, which the member reloads without a restart",
     },
   ],
-  sentWith: ["report-expiring-credentials"],
   delay: "trouble-after",
   redetectMs: () => 0,
 };

@@ -17,7 +17,6 @@ export const failingSeries: HealthCheck = {
       advice: "see its errors: kapacitor show, kapacitor watch",
     },
   ],
-  sentWith: ["notify-all-health-alerts"],
   delay: "trouble-after",
 };
 

@@ -13,7 +13,6 @@ export const files: HealthCheck = {
       advice: "check the load directory with kapacitor vet, correct the file, and send SIGHUP",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
   redetectMs: () => 0,
 };

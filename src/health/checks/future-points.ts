@@ -15,7 +15,6 @@ export const futurePoints: HealthCheck = {
       advice: "check the clock and the timestamp precision of the sender",
     },
   ],
-  sentWith: ["notify-all-health-alerts"],
   delay: "trouble-after",
   redetectMs: () => HOUR_MS,
 };

@@ -14,7 +14,6 @@ export const brokenInputs: HealthCheck = {
       advice: "check the sender and the log",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 
@@ -24,7 +23,6 @@ export interface BrokenSource {
   readonly problem: string;
   /** See `InputProblem`. */
   readonly isBlind?: boolean;
-  readonly isOnlyHeld?: boolean;
 }
 
 export interface InputCheckDeps {
@@ -32,8 +30,6 @@ export interface InputCheckDeps {
   ingress(): readonly IngressCount[];
   /** The database for the daemon's own statistics, which does not count as incoming data. */
   readonly ownDatabase: string;
-  /** `[alert] critical-kafka-alerts`. */
-  readonly isBlindnessCritical: boolean;
 }
 
 export class InputCheck {
@@ -51,19 +47,18 @@ export class InputCheck {
   }
 
   check(nowMs: number): readonly HealthIssue[] {
-    const { broken, ingress, isBlindnessCritical, ownDatabase } = this.#deps;
+    const { broken, ingress, ownDatabase } = this.#deps;
     const points = ingress().reduce(
       (sum, one) => sum + (one.db === ownDatabase ? 0 : one.points),
       0,
     );
     if (points !== this.#points) this.#lastPointMs = nowMs;
     this.#points = points;
-    return [...broken()].map(({ name, problem, isBlind, isOnlyHeld }) => ({
+    return [...broken()].map(({ name, problem, isBlind }) => ({
       kind: "input",
       name,
-      level: isBlind && isBlindnessCritical ? CRITICAL : WARNING,
+      level: isBlind ? CRITICAL : WARNING,
       message: `The source ${name} ${problem}`,
-      ...(isOnlyHeld && !isBlindnessCritical && { isListedOnly: true }),
     }));
   }
 }

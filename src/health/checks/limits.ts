@@ -15,7 +15,6 @@ export const fullQueues: HealthCheck = {
         "look for a failing receiver, a slow disk or a flood of alerts in the log; see kapacitor help limits",
     },
   ],
-  sentWith: "always",
   delay: "none",
   redetectMs: () => HOUR_MS,
 };

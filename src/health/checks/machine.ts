@@ -19,7 +19,6 @@ export const machine: HealthCheck = {
       advice: "give it more memory, or set [task] groups-max",
     },
   ],
-  sentWith: "always",
   delay: "none",
   redetectMs: (troubleAfterMs) => troubleAfterMs,
 };

@@ -23,7 +23,6 @@ export const members: HealthCheck = {
       advice: null,
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
   redetectMs: (troubleAfterMs) => troubleAfterMs,
 };
@@ -36,7 +35,6 @@ export const unjoinedPeers: HealthCheck = {
       advice: null,
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 

@@ -14,7 +14,6 @@ export const noisyRules: HealthCheck = {
       advice: "raise the rule's threshold, or make it wait with .for()",
     },
   ],
-  sentWith: "always",
   delay: "none",
   redetectMs: () => HOUR_MS,
 };

@@ -16,7 +16,6 @@ export const downPartitions: HealthCheck = {
       advice: "start a member of the partition",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
   redetectMs: (troubleAfterMs) => troubleAfterMs,
 };
@@ -30,7 +29,6 @@ export const combiningRules: HealthCheck = {
       advice: "see kapacitor help partitions",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
   redetectMs: (troubleAfterMs) => troubleAfterMs,
 };
@@ -44,7 +42,6 @@ export const splitSenders: HealthCheck = {
         "send all points to each member, or declare partitions; see kapacitor help partitions",
     },
   ],
-  sentWith: ["report-lost-input"],
   delay: "trouble-after",
 };
 
@@ -57,7 +54,6 @@ export const doubledSenders: HealthCheck = {
         "let each sender write to the members of one partition; see kapacitor help partitions",
     },
   ],
-  sentWith: ["report-doubled-senders"],
   delay: "trouble-after",
 };
 

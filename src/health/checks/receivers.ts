@@ -19,7 +19,6 @@ export const failingHandlers: HealthCheck = {
         "fix its receiver or its service's configuration; test it with kapacitor service-tests",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 
@@ -32,7 +31,6 @@ export const unconfiguredHandlers: HealthCheck = {
         "fix its receiver or its service's configuration; test it with kapacitor service-tests",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
   redetectMs: (troubleAfterMs) => troubleAfterMs,
 };
@@ -46,7 +44,6 @@ export const missedRecipients: HealthCheck = {
         "fix its receiver or its service's configuration; test it with kapacitor service-tests",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 
@@ -59,7 +56,6 @@ export const incompleteNotifications: HealthCheck = {
         "fix its receiver or its service's configuration; test it with kapacitor service-tests",
     },
   ],
-  sentWith: ["notify-all-health-alerts"],
   delay: "trouble-after",
 };
 

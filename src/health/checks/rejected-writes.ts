@@ -13,7 +13,6 @@ export const rejectedWrites: HealthCheck = {
       advice: "check the sender and the log",
     },
   ],
-  sentWith: ["notify-all-health-alerts"],
   delay: "trouble-after",
 };
 
@@ -25,7 +24,6 @@ export const rejectedAlerts: HealthCheck = {
       advice: "check the sender and the log",
     },
   ],
-  sentWith: ["report-unreached"],
   delay: "trouble-after",
 };
 
@@ -38,7 +36,6 @@ export const rejectedEmails: HealthCheck = {
       advice: "give the sender a valid address",
     },
   ],
-  sentWith: ["report-rejected-emails"],
   delay: "trouble-after",
 };
 

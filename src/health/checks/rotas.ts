@@ -23,7 +23,6 @@ export const rotas: HealthCheck = {
       advice: null,
     },
   ],
-  sentWith: "always",
   delay: "none",
   redetectMs: (troubleAfterMs) => troubleAfterMs,
 };

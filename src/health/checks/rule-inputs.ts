@@ -16,7 +16,6 @@ export const silentInputs: HealthCheck = {
       advice: "check the sender and the log",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 
@@ -34,7 +33,6 @@ export const unusableInputs: HealthCheck = {
       advice: "check the clock and the timestamp precision of the sender",
     },
   ],
-  sentWith: ["report-unusable-input"],
   delay: "trouble-after",
   redetectMs: () => 4 * MINUTE_MS,
 };
@@ -47,7 +45,6 @@ export const lostInputs: HealthCheck = {
       advice: "check the sender and the log",
     },
   ],
-  sentWith: ["report-lost-input"],
   delay: "trouble-after",
   redetectMs: () => 2 * MINUTE_MS,
 };

@@ -12,7 +12,6 @@ export const silentMember: HealthCheck = {
       advice: "check the sender and the log",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 

@@ -15,7 +15,6 @@ export const skippedWork: HealthCheck = {
       advice: "simplify the rule's script; see kapacitor help limits",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
   redetectMs: () => HOUR_MS,
 };

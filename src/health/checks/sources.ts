@@ -17,7 +17,6 @@ export const downSources: HealthCheck = {
       advice: "check the sender and the log",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 
@@ -40,7 +39,6 @@ export const degradedSources: HealthCheck = {
       advice: "speed up the queries, or lengthen their intervals",
     },
   ],
-  sentWith: ["source-alerts", "notify-all-health-alerts"],
   delay: "trouble-after",
 };
 

@@ -19,7 +19,6 @@ export const failingTasks: HealthCheck = {
       advice: "see its errors: kapacitor show, kapacitor watch",
     },
   ],
-  sentWith: "always",
   delay: "trouble-after",
 };
 

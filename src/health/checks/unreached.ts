@@ -30,7 +30,6 @@ export const dailySummary: HealthCheck = {
         "remove the cause, or leave the alerts out of the summary; see kapacitor help self-monitoring",
     },
   ],
-  sentWith: ["report-unreached"],
   delay: "trouble-after",
   redetectMs: (troubleAfterMs) => 3 * summaryIntervalMs(troubleAfterMs),
 };
@@ -51,8 +50,6 @@ export interface UnreachedCheckDeps {
   readonly alerts: Pick<WatchedAlerts, "event" | "events">;
   readonly reports: Pick<Reports, "reach">;
   readonly rules: Pick<RuleStatuses, "query">;
-  /** `[alert] summarize-whole-day`. */
-  readonly coversDay: boolean;
   /** The topics with a critical alert, of which this member has the notification log. */
   topics(): readonly string[];
   tasks(): Iterable<readonly StoredTask[]>;
@@ -127,13 +124,13 @@ export class UnreachedCheck {
 
   /** Alerts of less than a day are listed only beside older or resolved ones. */
   async check(hasResolved = false): Promise<readonly Summary[]> {
-    const { clock, coversDay, reports } = this.#deps;
+    const { clock, reports } = this.#deps;
     const reach = reports.reach();
     const slice = new TimeSlice(clock);
     const beforeMs = clock.now().ms - DAY_MS;
     const { disabled, unpublished } = await this.#readTasks(reach, beforeMs, slice);
     const unsent = [
-      ...(await this.#unsent(reach, coversDay ? Number.POSITIVE_INFINITY : beforeMs, slice)),
+      ...(await this.#unsent(reach, slice)),
       ...unpublished.map((event) => ({ event, startMs: beforeMs })),
     ];
     const found: { readonly id: string; readonly rule: string; readonly why: string }[] = [];
@@ -141,7 +138,7 @@ export class UnreachedCheck {
     await slice.each(unsent, ({ event, startMs }) => {
       if (!reach.isSummarized(event)) return;
       const isOld = startMs <= beforeMs;
-      if (coversDay && reach.isMutedOnPurpose(event, isOld ? undefined : startMs)) return;
+      if (reach.isMutedOnPurpose(event, isOld ? undefined : startMs)) return;
       const why = reach.obstacles(event).map(({ text }) => text);
       if (why.length === 0) return;
       isNeeded ||= isOld;
@@ -160,12 +157,12 @@ export class UnreachedCheck {
     return summaryOf(
       [...ofAlerts, ...disabled.map((id) => `${id} is disabled`)],
       [...found.map(({ rule }) => rule), ...disabled],
-      coversDay ? MESSAGE : `${MESSAGE} for a day`,
+      MESSAGE,
     ).map((issue) => ({ ...issue, causes }));
   }
 
-  /** Returns the critical alerts that began before this time, and that no receiver has got. */
-  async #unsent(reach: Reach, beforeMs: number, slice: TimeSlice): Promise<readonly Unsent[]> {
+  /** Returns the critical alerts that no receiver has got. */
+  async #unsent(reach: Reach, slice: TimeSlice): Promise<readonly Unsent[]> {
     const { alerts, hasUnknownHandlers, topics } = this.#deps;
     const reached = new Set<string>();
     const unsent: Unsent[] = [];
@@ -177,7 +174,7 @@ export class UnreachedCheck {
         const event = eventOf(topic, state);
         const startMs = startOf(state).ms;
         if (this.#reached.has(key) || reach.hasReached(event)) reached.add(key);
-        else if (startMs <= beforeMs) unsent.push({ event, startMs });
+        else unsent.push({ event, startMs });
       });
     }
     this.#reached = reached;

@@ -17,7 +17,6 @@ export const unreadableData: HealthCheck = {
       advice: UNREADABLE_DATA_ADVICE,
     },
   ],
-  sentWith: "always",
   delay: "none",
   redetectMs: () => 0,
 };

@@ -89,8 +89,7 @@ const MEMBER_STEPS: Readonly<Record<string, MemberStep>> = {
   "health-alerts": {
     isDone: ({ healthReceivers }) => healthReceivers > 0,
     problem: "health alerts notify nobody",
-    advice:
-      "load an alertmanager.yml and list the topic kapacitor in [alert] route-topics, or add a handler to that topic",
+    advice: "load an alertmanager.yml, or add a handler to the topic kapacitor",
   },
 };
 

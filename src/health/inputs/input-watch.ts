@@ -94,11 +94,11 @@ export interface InputWatchHooks extends StarvedDeps {
 }
 
 export interface InputIssues {
-  /** Issues that every release reports: silent databases, and tasks that have received nothing. */
+  /** Silent databases, and tasks that have received nothing. */
   readonly silent: readonly HealthIssue[];
-  /** Issues that are sent only with `[alert] report-lost-input`. */
+  /** Rules whose data has stopped or was renamed. */
   readonly lost: readonly HealthIssue[];
-  /** Issues that are sent only with `[alert] report-unusable-input`. */
+  /** Rules that get data which they cannot use. */
   readonly unusable: readonly HealthIssue[];
 }
 
@@ -272,7 +272,6 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
       roundMs: this.#roundMs,
       probes,
       evaluationsPerProbe: EVALUATIONS_PER_PROBE * Math.min(1, this.#promRules / MANY_RULES),
-      countsFiring: this.#deps.settings.reportsUnusable,
     };
     let rule = this.#watched.get(id);
     if (rule?.sample.startedMs !== startedMs || rule.sample.inputs !== inputs) {

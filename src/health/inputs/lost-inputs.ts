@@ -23,12 +23,6 @@ import { describeStall, explain, formatSilence } from "./rule-state.ts";
 import type { WatchedInput, WatchedRule } from "./watched-rule.ts";
 
 export interface InputSettings extends Waits {
-  /** `[alert] report-lost-input`. */
-  readonly reportsLoss: boolean;
-  /** `[alert] report-unusable-input`. */
-  readonly reportsUnusable: boolean;
-  /** `[alert] notify-all-health-alerts`, with which missing fields have an alert of their own. */
-  readonly reportsFaults: boolean;
   /** How long a task may miss points that go to another database. */
   readonly misdirectedMs: number;
   /** The database for the daemon's own statistics. */
@@ -63,11 +57,8 @@ export function lostInputIssues(
     if (input === undefined) continue;
     const loss = { rule, input };
     losses.push(loss);
-    // An alert that is only listed must not keep a later loss from being sent.
-    if (!settings.reportsUnusable && input.history.cause.startsWith(UNUSABLE) && isGone(loss))
-      input.history.cause = "";
     if (input.history.cause !== "" || isReportedOtherwise(loss, settings)) continue;
-    const read = settings.reportsLoss ? databasesOf(rule, databases) : [];
+    const read = databasesOf(rule, databases);
     const waitMs = waitMsOf(input.history, input.spec.everyMs, settings);
     const sinceMs = input.history.quietMs - waitMs / 2;
     if (read.length > 0 && read.every((database) => historyOf(database).quietMs >= sinceMs)) {
@@ -136,7 +127,7 @@ function isReportedOtherwise({ rule, input }: Loss, settings: InputSettings): bo
   // After a restart, the probes must first show what kind of loss it is.
   if (failure !== "" || (input.verdict !== undefined && input.verdict.kind !== "empty"))
     return true;
-  if (input.spec.kind !== "condition" || !settings.reportsFaults) return false;
+  if (input.spec.kind !== "condition") return false;
   // A loss that was overdue before the start had such a fault, which needs data to show again.
   const waitMs = waitMsOf(input.history, input.spec.everyMs, settings);
   return (
@@ -238,8 +229,8 @@ function databaseIssue(
   settings: InputSettings,
 ): readonly HealthIssue[] {
   const history = historyOf(database);
-  const { silentMs, minMs, reportsLoss } = settings;
-  const followsRhythm = reportsLoss && minMs > 0;
+  const { silentMs, minMs } = settings;
+  const followsRhythm = minMs > 0;
   const isSilent =
     silentMs > 0 &&
     history.lastMs > 0 &&

@@ -71,8 +71,7 @@ export async function starvedIssues(
   const written = new Set(ingress.map(formatDbrp));
   for (const tasks of inputs) {
     // The loss of an input that has had data is judged by its rhythm.
-    const isJudged =
-      settings.reportsLoss && tasks.every((one) => one.sample.isRule && hadData(one));
+    const isJudged = tasks.every((one) => one.sample.isRule && hadData(one));
     const isFed = isJudged || fed.has(idOf(tasks[0]));
     issues.push(...inputIssues(tasks, { isFed, written, arrivals }, deps));
   }

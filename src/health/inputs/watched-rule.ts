@@ -66,8 +66,6 @@ export interface Moment {
   readonly probes: SelectorCounts;
   /** How many evaluations of a rule pass at least between two of its probes. */
   readonly evaluationsPerProbe: number;
-  /** True if data can become steady while the rule is firing. */
-  readonly countsFiring: boolean;
 }
 
 /** Input that may exist only during trouble is steady after a day instead of ten minutes. */
@@ -161,7 +159,7 @@ export class WatchedRule {
       if (use !== undefined && use.unusable > history.unusable) history.reason = describeUse(use);
       return false;
     }
-    const whileFiring = !moment.countsFiring ? 0 : isIntermittent(history) ? WEAK : 1;
+    const whileFiring = isIntermittent(history) ? WEAK : 1;
     const hasOkSeries = active === 0 || ok > 0;
     const weight = spec.isSelective ? (active === 0 ? WEAK : 0) : hasOkSeries ? 1 : whileFiring;
     const spanMs = history.lastMs === 0 ? moment.roundMs : elapsedMs;

@@ -14,10 +14,10 @@ export const alertRoutes = [
     const { explainRoutes } = await import("#routes/explain-routes.ts");
     return explainRoutes(query, labels && Object.fromEntries(labels), services);
   }),
-  route("GET /alerts/routes/topics", (_, { hasTaskTopics = false, routes }) => ({
+  route("GET /alerts/routes/topics", (_, { routes }) => ({
     "has-routes": routes.config !== undefined,
     patterns: routes.topics.patterns,
-    "task-topics": hasTaskTopics,
+    "task-topics": true,
   })),
   route("GET /alerts/topic-usage", async (_, services) => ({ used: await usesTopics(services) })),
   route("GET /alerts/receivers", async (_, services) => {

@@ -78,10 +78,9 @@ export const ruleFiles = [
   route("POST /rule-form", async ({ body }, services) => {
     const { editRule } = await import("#rules/prometheus/rule-editing.ts");
     const { answerForm } = await import("#rules/threshold/form-answer.ts");
-    const { hasTaskTopics = false, routes } = services;
+    const { routes } = services;
     const file = await fileOf(body.file);
     return answerForm(body, {
-      hasTaskTopics,
       usesRoutes: routes.config !== undefined || routes.topics.isConfigured,
       isRouted: (topic) => routes.topics.has(topic),
       writeRule: (keys) => editRule(file, body.file.index, keys, contextOf(services)),

@@ -46,9 +46,7 @@ export const silences = [
       series: () => services.engine.series(),
       topics: () => [
         ...services.topics.list("", OK).map(({ id }) => id),
-        ...[...(services.hasTaskTopics ? services.engine.works() : [])].map(({ id }) =>
-          taskTopic(id, 0),
-        ),
+        ...[...services.engine.works()].map(({ id }) => taskTopic(id, 0)),
       ],
       tasks: () => services.tasks.slices({ pattern: "", offset: 0, limit: -1 }),
       *rules() {

@@ -201,8 +201,7 @@ export class KafkaInput {
     // An outage also makes its partitions lag, which needs no second alert.
     if (failures.some(({ isBlind }) => isBlind)) return failures;
     const all = new Map(lagProblems(this.progress()).map((one) => [one.name, one]));
-    for (const one of failures)
-      all.set(one.name, { ...all.get(one.name), isOnlyHeld: false, ...one });
+    for (const one of failures) all.set(one.name, { ...all.get(one.name), ...one });
     return [...all.values()];
   }
 

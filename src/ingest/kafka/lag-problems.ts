@@ -25,7 +25,6 @@ export function lagProblems(progress: readonly PartitionProgress[]): readonly In
       name: `Kafka topic ${topic}`,
       problem: `is lagging at least on ${which}, whose alerts are late and whose silent hosts are not reported`,
       isBlind: own.some(isHeld),
-      isOnlyHeld: !own.some(isLagging),
     };
   });
 }

@@ -54,8 +54,7 @@ export interface ShiftNotificationDeps {
     people(): readonly PersonDefinition[];
     rotas(): readonly Rota[];
   };
-  /** Present with `[alert] list-open-incidents`. */
-  readonly criticalIncidents?: (rota: string, zone: string) => Promise<readonly OpenIncident[]>;
+  readonly criticalIncidents: (rota: string, zone: string) => Promise<readonly OpenIncident[]>;
 }
 
 export class ShiftNotificationService {
@@ -103,8 +102,7 @@ export class ShiftNotificationService {
       const { handoffZone: zone, id, method = 0, rota, until, who } = notification;
       // Also keeps the next tick from submitting it while the incidents are being read.
       this.#submitted.set(id, until);
-      const open =
-        zone && criticalIncidents ? await this.#listText(criticalIncidents(rota, zone)) : "";
+      const open = zone ? await this.#listText(criticalIncidents(rota, zone)) : "";
       const event = eventOf({ ...notification, message: notification.message + open });
       if (!sender.send(contactMethodId(who, method), event)) this.#submitted.delete(id);
     }

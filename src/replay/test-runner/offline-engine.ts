@@ -46,7 +46,7 @@ export interface OfflineOptions {
   readonly takesBatches?: boolean;
   /** Rejects names of databases and endpoints, which would need a configuration. */
   readonly isStrict?: boolean;
-  /** See `[alert] task-topics`. */
+  /** See `EngineServices`. */
   readonly hasTaskTopics?: boolean;
   /** Defaults to the files set in `outside`. */
   readonly sideloads?: SideloadSource | undefined;

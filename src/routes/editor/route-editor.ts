@@ -156,7 +156,7 @@ async function movesTo(
   const firing = await findAlerts({ minLevel: INFO, pattern: "" }, () => true, services);
   const moves = new Map<string, RoutePreview["moves"][number]>();
   await new TimeSlice(services.clock).each(firing, ({ state, topic }) => {
-    const labels = topics.has(topic) ? topics.labelsOf(topic, state) : undefined;
+    const labels = topics.labelsOf(topic, state);
     const [before = [], after = []] = [config, edited].map((tree) => {
       const reached = tree && labels ? matchRoutes(tree.route, labels) : [];
       return [...new Set(reached.map(({ receiver }) => receiver))].sort();

@@ -10,7 +10,7 @@ import { type LogStore, logStoreOf } from "#domain/languages/log-queries.ts";
 import { labelTemplateError } from "#engine/prometheus/label-templates.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
-import { LineError, parseYamlTree, parseYamlTrees, type YamlTree } from "#lib/formats/yaml-tree.ts";
+import { LineError, parseYamlTrees, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { add, type DurationNs } from "#lib/int64.ts";
 import { isNothing, itemsOf, type Properties, propertiesOf, textIn } from "./rule-yaml.ts";
 import {
@@ -52,9 +52,9 @@ export interface RuleFile {
 }
 
 /** Throws `Error` that names every error, each with the file and its line. */
-export function readRuleFile(path: string, text: string, readsAll = false): RuleFile {
+export function readRuleFile(path: string, text: string): RuleFile {
   const parser = new RuleFileParser(path);
-  const file = parser.run(text, readsAll);
+  const file = parser.run(text);
   const { errors } = parser;
   if (errors.length === 0) return file;
   const foreign = foreignFormatOf(text);
@@ -99,9 +99,9 @@ class RuleFileParser {
     this.#path = path;
   }
 
-  run(text: string, readsAll: boolean): RuleFile {
+  run(text: string): RuleFile {
     this.#try(() => {
-      for (const tree of this.#documents(text, readsAll)) this.#try(() => this.#document(tree));
+      for (const tree of parseYamlTrees(text)) this.#try(() => this.#document(tree));
     });
     // Nothing marks Loki's files, and some of their queries are also valid PromQL.
     const isLoki = this.#rules.some(({ expr, store }) => !store && logStoreOf(expr) === "loki");
@@ -109,18 +109,6 @@ class RuleFileParser {
       isLoki ? { ...rule, store: rule.store ?? "loki" } : rule,
     );
     return { rules, recorded: this.#recorded, notes: this.#notes };
-  }
-
-  /** kubectl and mimirtool read all documents of a file, but Prometheus only the first. */
-  #documents(text: string, readsAll: boolean): readonly YamlTree[] {
-    const { tree, more } = parseYamlTree(text);
-    if (more === undefined) return tree === undefined ? [] : [tree];
-    const isPlain = tree?.kind === "map" && tree.members.size === 1 && tree.members.has("groups");
-    if (readsAll || !isPlain) return parseYamlTrees(text);
-    const why =
-      "Prometheus reads only the first document of a file; to read the rest, set all-documents in [prometheus-rules]";
-    this.#notes.push(`${this.#path}:${more}: ${why}`);
-    return [tree];
   }
 
   /** Unwraps Kubernetes objects and their lists. */

@@ -12,6 +12,7 @@ export function ruleSettingsOf(config: { readonly "prometheus-rules": RulesConfi
     ...others
   } = config["prometheus-rules"];
   return {
+    "all-documents": true,
     ...others,
     "evaluation-interval": Number(interval) / SECOND,
     ...(groupLabel !== "none" && { "alertgroup-label": groupLabel }),

@@ -36,7 +36,7 @@ export function ruleTasksOf(
   { path, stem, content }: TextFile,
   settings = DEFAULT_RULE_SETTINGS,
 ): RuleTasks {
-  const { rules, recorded, notes } = readRuleFile(path, content, settings["all-documents"]);
+  const { rules, recorded, notes } = readRuleFile(path, content);
   const taken = new Set<string>();
   const tasks = rules.map((rule) => {
     const parts = [stem, ...(rule.group === stem ? [] : [rule.group]), rule.name];

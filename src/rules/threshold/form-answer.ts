@@ -18,7 +18,6 @@ type Draft = NonNullable<RuleFormAnswer["draft"]>;
 export interface FormContext {
   /** The server has routes, or is configured for them. */
   readonly usesRoutes: boolean;
-  readonly hasTaskTopics: boolean;
   isRouted(topic: string): boolean;
   /** Writes the rule into the body's file. Throws `Error`. */
   writeRule(keys: RuleKeys): Draft;
@@ -115,9 +114,9 @@ function keptOptions(form: RuleForm, opened: RuleForm): NotificationOptions {
 function routedOptions(
   form: RuleForm,
   { id, team }: { readonly id: string; readonly team: string },
-  { hasTaskTopics, isRouted }: FormContext,
+  { isRouted }: FormContext,
 ): NotificationOptions {
-  if ((hasTaskTopics || team !== "") && isRouted(taskTopic(id, 0))) return optionsOf(form, "");
+  if (isRouted(taskTopic(id, 0))) return optionsOf(form, "");
   if (team === "" && isRouted(id)) return optionsOf(form, id);
   // This topic is routed on every server, but only by the tags of its alerts.
   const options = optionsOf(form, RULES_TOPIC);

@@ -77,6 +77,9 @@ export function encodeExtras(states: readonly EventState[]): Wire<TObject<typeof
     ...(states.some(({ noRecoveries }) => noRecoveries)
       ? { noRecoveries: states.map(({ noRecoveries }) => noRecoveries ?? 0) }
       : {}),
+    ...(states.some(({ isUntaken }) => isUntaken)
+      ? { untaken: states.map(({ isUntaken }) => isUntaken ?? 0) }
+      : {}),
     ...(states.some(({ escalating }) => escalating)
       ? { escalating: states.map((s) => s.escalating ?? 0) }
       : {}),
@@ -107,6 +110,7 @@ const EXTRAS = {
   toldTimes: extra(nanoTime(DIGITS_MAX), (dataTime) => ({ dataTime })),
   raised: extra(tuple({ raisedAt: Count, raisedBy: MemberSchema }), (raised) => raised),
   noRecoveries: extra(Unknown, (flag) => (flag === true ? { noRecoveries: true } : {})),
+  untaken: extra(Type.Literal(true), (isUntaken) => ({ isUntaken })),
   escalating: extra(EscalatingSchema, (escalating) => ({ escalating })),
   expiries: extra(ExpirySchema, (expiry) => ({ expiry })),
   fields: extra(AnnotationsSchema, (fields) => ({ fields })),

@@ -27,14 +27,14 @@ export function HandlerWarnings({
   firing: readonly Alert[];
 }) {
   const bad = failingHandlers(health);
-  const { isLoaded, isRouted } = useRoutedTopics();
+  const { isLoaded, isRouted, takesUnhandled } = useRoutedTopics();
   const critical = isLoaded ? firing.filter(({ level }) => level === "CRITICAL") : [];
   const { "no-route": lost = [], "not-sent": early = [] } = Object.groupBy(
     critical,
     ({ notifications }) => notifications.state,
   );
-  const unrouted = lost.filter(({ topic }) => isRouted(topic));
-  const alone = lost.filter(({ topic }) => !isRouted(topic));
+  const unrouted = lost.filter(({ topic }) => takesUnhandled || isRouted(topic));
+  const alone = lost.filter(({ topic }) => !takesUnhandled && !isRouted(topic));
   return (
     <>
       {bad.slice(0, FAILURES_SHOWN).map((one) => {

@@ -62,7 +62,7 @@ async function load(signal: AbortSignal): Promise<Loaded> {
 export function HandlersPage({ route }: { route: Route }) {
   const { query } = route;
   const [team, teamOf] = [teamIn(route), useTeamOf("handler")];
-  const { isLoaded, isRouted, usesRoutes } = useRoutedTopics();
+  const { isLoaded, isRouted, takesUnhandled, usesRoutes } = useRoutedTopics();
   const polled = usePolled("handlers", load, EVERY_MS);
   const { data, refresh } = polled;
   const handlers = (data?.handlers ?? []).filter(
@@ -78,7 +78,10 @@ export function HandlersPage({ route }: { route: Route }) {
   }, []);
   if (data === undefined) return <Loading what="handlers" loadError={polled.loadError} />;
   const { defined } = data;
-  const unhandled = isLoaded && team === "" ? data.unhandled.filter((one) => !isRouted(one)) : [];
+  const unhandled =
+    isLoaded && team === "" && !takesUnhandled
+      ? data.unhandled.filter((one) => !isRouted(one))
+      : [];
   // Bookmarks of this page expect the health of everything that notifies.
   const others = data.receivers.filter(
     (one) => one.source !== "handler" && (team === "" || one.team === team),

@@ -23,7 +23,9 @@ export function useRoutedTopics() {
     hasRoutes,
     /** The server has routes, or is configured for them. */
     usesRoutes,
-    hasTaskTopics: data?.["task-topics"] === true,
+    /** The routes get the alerts of topics without handlers. */
+    takesUnhandled: hasRoutes && globs.length === 0,
+    /** True if the routes get all alerts of the topic, whether or not it has handlers. */
     isRouted: (topic: string): boolean =>
       topic === RULES_TOPIC
         ? usesRoutes

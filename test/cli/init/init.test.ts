@@ -121,16 +121,9 @@ test.each([
   });
   expect([config.data_dir, notes]).toEqual(['/a "b"', []]);
   expect(config.http["bind-address"]).toBe("influxdb" in given ? ":9092" : "127.0.0.1:9092");
-  expect(config.alert["global-once"]).toBe(true);
+  expect(config.alert["route-topics"]).toEqual(["*"]);
   expect(config.alert["task-redundancy"]).toBe(3);
   expect(config.cluster["share-by-default"]).toBe(true);
-});
-
-test("a packaged file keeps receivers that are duplicated on purpose", () => {
-  const { config } = loadConfig({ file: { path: "k.conf", text: initialConfig(PACKAGED) } });
-  expect(config.alert["global-once"]).toBe(false);
-  expect(config.alert.redundancy).toBe(0);
-  expect(config.cluster["share-by-default"]).toBe(false);
 });
 
 describe("the file", () => {
@@ -410,8 +403,8 @@ test("defaults = 1.7 gives a packaged file the settings of init, and explicit ke
   expect(load(packaged)).not.toEqual(written);
   expect(load(`defaults = "1.10"\n\n${packaged}`)).toEqual(written);
   expect(load(packaged, { KAPACITOR_DEFAULTS: "1.10" })).toEqual(written);
-  const { alert } = load(`defaults = "1.10"\n${packaged}\n[alert]\ntask-topics = false`);
-  expect([alert["task-topics"], alert["global-once"]]).toEqual([false, true]);
+  const { alert } = load(`defaults = "1.10"\n${packaged}\n[alert]\nroute-topics = ["db"]`);
+  expect([alert["route-topics"], alert["task-redundancy"]]).toEqual([["db"], 3]);
 });
 
 test("init names the recommended settings in one line", () => {
@@ -420,29 +413,4 @@ test("init names the recommended settings in one line", () => {
     ...keysOf(PACKAGED),
     defaults: "1.10",
   });
-});
-
-test("defaults = 1.4 implies only the settings of that release", () => {
-  const environment = { KAPACITOR_DATA_DIR: "/data" };
-  const load = (text) => loadConfig({ file: { path: "k.conf", text }, environment }).config;
-  const written = load(`
-[http]
-  partial-writes = true
-[alert]
-  global-once = true
-  task-redundancy = 3
-  subject-style = "summary"
-  charts = true
-  route-topics = ["*"]
-  task-topics = true
-  notify-all-health-alerts = true
-[task]
-  forget-silent = true
-[cluster]
-  share-by-default = true
-[prometheus-rules]
-  all-documents = true
-  critical-severities = ${JSON.stringify([...load("")["prometheus-rules"]["critical-severities"], "P1", "sev1", "urgent"])}
-`);
-  expect(load('defaults = "1.4"')).toEqual({ ...written, defaults: "1.4" });
 });

@@ -6,7 +6,7 @@ import { alertsAfter, alertsInDoubt, planOf, unknownHashes } from "#delivery/rou
 const at = (ms) => ms && { at: { ms } };
 
 /** The last message left at 100 ms, and is repeated after 1,000 ms. Each alert's ID is its index. */
-function plan(alerts, { ackMs, isIncomplete, nowMs = 200, reopensGroups, ...groups } = {}) {
+function plan(alerts, { ackMs, isIncomplete, nowMs = 200, ...groups } = {}) {
   const context = {
     clock: { now: () => ({ ms: nowMs }) },
     importedLog: { adopt: () => isIncomplete },
@@ -21,7 +21,7 @@ function plan(alerts, { ackMs, isIncomplete, nowMs = 200, reopensGroups, ...grou
     },
     silences: { covering: ({ id }) => alerts[id].isMuted && { id: "s", ends: { ms: 1, ns: 0 } } },
     inhibition: { inhibits: () => false },
-    routing: { inhibitorOf() {}, options: { reopensGroups } },
+    routing: { inhibitorOf() {} },
     confirmation: { isUnconfirmed: (_, { isHeld }) => isHeld },
     acks: {
       of: (_, id) => alerts[id].ackMs && { ...at(alerts[id].ackMs), who: alerts[id].who },
@@ -154,12 +154,7 @@ test.each([
     { ackMs: 8 },
     { reason: "acknowledged", sent: [0, 1, 2], others: [], isDue: true, ack: at(9) },
   ],
-  [
-    "the paging service already has the acknowledgement",
-    [{ ackMs: 5 }],
-    { ackMs: 5, reopensGroups: true },
-    QUIET,
-  ],
+  ["the paging service already has the acknowledgement", [{ ackMs: 5 }], { ackMs: 5 }, QUIET],
   [
     "the receiver does not take acknowledgements",
     [{ ackMs: 5 }],
@@ -169,7 +164,7 @@ test.each([
   [
     "an alert joins before the acknowledgement is sent",
     [{ ackMs: 5 }, NEW],
-    { reopensGroups: true },
+    {},
     { reason: "new alerts added", reopens: false },
   ],
   [
@@ -178,35 +173,20 @@ test.each([
     { ackMs: 5 },
     { ...REOPEN, inDoubt: [RESOLVED | UNSURE, RESOLVED | UNSURE] },
   ],
-  ["an unsent acknowledgement ends", [{ lapsedMs: 6 }], { ackMs: 5 }, QUIET],
-  [
-    "an alert joins an acknowledged incident",
-    [{ ackMs: 5 }, NEW],
-    { ackMs: 5 },
-    { reopens: false },
-  ],
-  [
-    "an alert joins an acknowledged incident with reopen-groups",
-    [{ ackMs: 5 }, NEW],
-    { ackMs: 5, reopensGroups: true },
-    REOPEN,
-  ],
+  ["an unsent acknowledgement ends", [{ lapsedMs: 6 }], {}, QUIET],
+  ["an unsent acknowledgement ends after a forwarded one", [{ lapsedMs: 6 }], { ackMs: 5 }, REOPEN],
+  ["an alert joins an acknowledged incident", [{ ackMs: 5 }, NEW], { ackMs: 5 }, REOPEN],
   [
     "an acknowledged alert joins",
     [{ ackMs: 5 }, { ...NEW, ackMs: 5 }],
-    { ackMs: 5, reopensGroups: true },
+    { ackMs: 5 },
     { reopens: false },
   ],
-  [
-    "a reopening may have failed",
-    [{ ackMs: 5, flags: RESOLVED | UNSURE }],
-    { ackMs: 5, reopensGroups: true },
-    REOPEN,
-  ],
+  ["a reopening may have failed", [{ ackMs: 5, flags: RESOLVED | UNSURE }], { ackMs: 5 }, REOPEN],
   [
     "an acknowledged alert has returned during a silence",
     [{ ackMs: 5, flags: DOUBT }],
-    { ackMs: 5, reopensGroups: true },
+    { ackMs: 5 },
     { reopens: false },
   ],
 ])(

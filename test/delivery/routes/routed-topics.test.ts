@@ -632,39 +632,32 @@ receivers:
   });
 
   describe("PagerDuty", () => {
-    function acknowledged(reopensGroups, more = "") {
+    function acknowledged(more = "") {
       const pager = `pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd", ${more}}]`;
-      const settings = { routeTopics: ["*"], reopensGroups };
       const text = file({ route: "routes: [{receiver: pager, repeat_interval: 4h}]", pager });
-      const site = new RoutedCluster(members, text, 1, 0, ["*"], { settings });
+      const site = new RoutedCluster(members, text, 1, 0, ["*"]);
       site.raise("db", "h1", CRITICAL);
       site.at(15).acknowledge("db", "h1");
       return site;
     }
 
-    test.each([
-      [true, ["CRITICAL", "ack", "reopen", "CRITICAL"]],
-      [false, ["CRITICAL", "ack", "CRITICAL", "CRITICAL"]],
-    ])(
-      "several new alerts reopen an acknowledged incident at most once (reopen-groups: %p)",
-      (reopensGroups, expected) => {
-        const site = acknowledged(reopensGroups);
-        killAll(site.at(20));
-        site.at(50).raise("db", "h2", CRITICAL);
-        site.at(150).raise("db", "h3", CRITICAL);
-        expect(actionsOf(site.at(300))).toEqual(expected);
-      },
-    );
+    test("several new alerts reopen an acknowledged incident once", () => {
+      const site = acknowledged();
+      killAll(site.at(20));
+      site.at(50).raise("db", "h2", CRITICAL);
+      site.at(150).raise("db", "h3", CRITICAL);
+      expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "reopen", "CRITICAL"]);
+    });
 
     test("a new alert reopens an acknowledged incident, even if the old alert resolves at that moment", () => {
-      const site = acknowledged(true);
+      const site = acknowledged();
       site.at(50).raise("db", "h1", OK);
       site.raise("db", "h2", CRITICAL);
       expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "reopen"]);
     });
 
     test("a new alert reopens an acknowledged incident that is partly resolved", () => {
-      const site = acknowledged(true);
+      const site = acknowledged();
       site.at(20).raise("db", "h2", CRITICAL);
       site.at(50).acknowledge("db", "h2");
       const { length } = site.at(60).received;
@@ -677,7 +670,7 @@ receivers:
     test.each(["mute", "rejecting"])(
       "a failed request to reopen an incident is retried, even during a silence (case %#)",
       (failure) => {
-        const site = acknowledged(true);
+        const site = acknowledged();
         site.at(50)[failure].add("pd");
         site.raise("db", "h2", CRITICAL, { host: "h2" });
         site.at(75).silence([{ name: "host", value: "h2" }]);
@@ -690,7 +683,7 @@ receivers:
     );
 
     test("an alert that fires again reopens the PagerDuty incident, even without send_resolved", () => {
-      const site = acknowledged(true, "send_resolved: false");
+      const site = acknowledged("send_resolved: false");
       site.at(50).raise("db", "h2", CRITICAL);
       site.at(80).raise("db", "h2", OK);
       site.at(150).raise("db", "h2", CRITICAL);
@@ -698,14 +691,14 @@ receivers:
     });
 
     test("a new alert that is already acknowledged does not reopen the incident", () => {
-      const site = acknowledged(true);
+      const site = acknowledged();
       site.at(50).raise("db", "h2", CRITICAL);
       site.at(52).acknowledge("db", "h2");
       expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "CRITICAL", "ack"]);
     });
 
     test("a new PagerDuty incident does not inherit the previous incident's acknowledgement", () => {
-      const site = acknowledged(true);
+      const site = acknowledged();
       site.at(50).raise("db", "h1", OK);
       site.at(80).raise("db", "h2", CRITICAL);
       site.at(150).raise("db", "h3", CRITICAL);

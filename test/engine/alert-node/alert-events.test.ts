@@ -32,6 +32,7 @@ function nodeOf(properties = ".topic('t')", { hasHandlers = false, ports = {}, .
     ...{ definition, task: { id: "task", type: "stream" }, taskMaster: "main", input: "stream" },
     services: { alerts, server, clock: { now: () => at(NOW_MS) } },
     closingWindow: {},
+    script: () => [definition],
     counts: (zeros) => Object.assign(counters, zeros),
     isInexactAt: () => false,
     onStop() {},

@@ -189,6 +189,7 @@ describe("an alert node", () => {
           },
         ],
         hops: 0,
+        isUntaken: true,
       },
     ]);
   });

@@ -286,14 +286,3 @@ test("a loss ends when the rule is changed to an unused counter, also after a re
   await site.run(30 * MINUTE, UNUSED_JOBS);
   expect(site.issues).toEqual({});
 });
-
-test("without report-unusable-input, only the losses that every release reports are sent", async () => {
-  const scripts = { ratio: promRule("a / b > 1"), firing: streamRule("cpu") };
-  const site = new Site(scripts, { reportsUnusable: false });
-  const sent = () => site.members[0].watch.issues.lost.map(({ name }) => name);
-  await site.run(20 * MINUTE, { lines: ["cpu,host=a v=99"], series: { "(a) and (b)": 1 } });
-  await site.run(25 * MINUTE, { lines: ["other v=1"], series: { a: 1, b: 1 } });
-  expect([sent(), Object.keys(site.issues)]).toEqual([[], ["input:unusable:task:ratio"]]);
-  await site.run(6 * MINUTE, { lines: ["other v=1"], series: { a: 1 } });
-  expect(sent()).toEqual(["lost:b"]);
-});

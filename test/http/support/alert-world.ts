@@ -87,7 +87,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     self: () => "m1",
   });
   const acks = new AckService({
-    isPosted: () => false,
+    onCallFor: () => undefined,
     ...fakes,
     clock,
     actions,

@@ -194,13 +194,6 @@ spec:
     expect(readRuleFile("a.yml", text).rules[0].offset).toBe(60e9);
   });
 
-  test("notes a second document, which Prometheus ignores", () => {
-    const { notes } = readRuleFile("a.yml", "groups: []\n---\ngroups: []\n");
-    expect(notes).toEqual([
-      expect.stringMatching(/^a\.yml:\d: Prometheus reads only the first document/),
-    ]);
-  });
-
   test("that is wrong is rejected with every error and its line", () => {
     const text = `
 groups:
@@ -285,11 +278,11 @@ test("vmalert's group keys are converted, and other query types are rejected", (
 });
 
 test("the default interval and the critical severities follow the settings", () => {
-  const content = "groups: [{name: g, rules: [{alert: A, expr: up, labels: {severity: p1}}]}]";
+  const content = "groups: [{name: g, rules: [{alert: A, expr: up, labels: {severity: p2}}]}]";
   const file = { path: "r.yml", stem: "r", content };
   const settings = {
     "evaluation-interval": 15,
-    "critical-severities": ["P1"],
+    "critical-severities": ["P2"],
     "info-severities": ["low"],
   };
   expect(ruleTasksOf(file).tasks[0]?.script).toMatch(/every\(1m\).*\.warn\(/s);

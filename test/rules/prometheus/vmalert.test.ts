@@ -138,11 +138,10 @@ const VMRULE = `kind: VMRule\nspec: {${groups("limit: 0")}}`;
 const ALL = '[prometheus-rules]\nalertgroup-label = "all"';
 
 test.each([
-  [VMRULE, "", undefined, true],
-  [VMRULE, 'defaults = "1.4"', undefined, true],
-  [VMRULE, 'defaults = "1.5"', "g", false],
-  [groups("concurrency: 2"), 'defaults = "1.5"', undefined, true],
-  [groups("limit: 0"), 'defaults = "1.5"', undefined, false],
+  [VMRULE, '[prometheus-rules]\nalertgroup-label = "none"', undefined, true],
+  [VMRULE, "", "g", false],
+  [groups("concurrency: 2"), "", undefined, true],
+  [groups("limit: 0"), "", undefined, false],
   [groups("limit: 0"), ALL, "g", false],
   [groups("concurrency: 2, labels: {alertgroup: own}"), ALL, "own", false],
 ])("%p with %p has the group label %p, and advice: %p", (text, config, label, isAdvised) => {

@@ -39,9 +39,13 @@ test("defaults follow the measurement and the field, and never replace a chosen 
 
 test.each([
   ["handlers", {}, "disk"],
+  [
+    "routes for some topics",
+    { usesRoutes: true, isRouted: (one) => one.startsWith("disk") },
+    "disk_used_percent",
+  ],
   ["routes for Prometheus only", { usesRoutes: true }, "prometheus"],
-  ["routes for all topics", { usesRoutes: true, isRouted: () => true }, "disk_used_percent"],
-  ["task topics", { usesRoutes: true, isRouted: () => true, hasTaskTopics: true }, undefined],
+  ["routes for all topics", { usesRoutes: true, isRouted: () => true }, undefined],
 ])("on a server with %s, the script names a topic that is delivered", (_, context, topic) => {
   expect(/\.topic\('(.*)'\)/.exec(answer({}, context).draft?.script ?? "")?.[1]).toBe(topic);
 });

@@ -65,8 +65,8 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   "fallback-is-not-reopened": bug(
     "route=all policy=steps fallback=pagerduty: 0 crit delta, 610 ack, 612 correct, 782 correct delta, 882 crit bravo, 1162 correct bravo, 1170 ack bravo, 1490 ack, 1660 crit",
     "delivery/oncall/relay.ts",
-    "reopensForOpenAlert: true",
-    "reopensForOpenAlert: false",
+    "hidesOpenAlert: joinsAcknowledged(delivery, facts)",
+    "hidesOpenAlert: false",
   ),
   // 72d4055ca
   "late-unack-pages-nobody": bug(

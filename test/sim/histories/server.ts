@@ -25,8 +25,8 @@ import { KillableStore } from "./disk.ts";
 import type { Receivers } from "./receivers.ts";
 
 const config = configOf(`
-alert = { delay-per-member = "5s", full-sync-interval = "20s", history-retention = "0s", task-topics = true }
-task = { snapshot-interval = "7s", compare-hosts = true }`);
+alert = { delay-per-member = "5s", full-sync-interval = "20s", history-retention = "0s" }
+task = { snapshot-interval = "7s" }`);
 const ATTEMPT_TIMEOUT_MS = 10_000;
 
 export interface ServerDeps {

@@ -4,6 +4,7 @@
  */
 
 import { expect, test } from "bun:test";
+import { HEALTH_CHECKS } from "#health/checks/registry.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { repeats } from "#test/support/tier.ts";
 import { type Kind, RULES } from "./chain.ts";
@@ -73,24 +74,24 @@ test("the cases that this file samples cover every kind of rule", () => {
 test.each(
   repeats(
     [
-      ["report-lost-input", "promql", "the measurement is renamed"],
-      ["report-unreached", "stream", "a silence is forgotten"],
-      ["report-unusable-input", "ratio", "the status label is renamed"],
-      ["report-unusable-input", "delayed", "the agents send seconds"],
-      ["report-lost-input", "influxql", "all hosts but one rename the field"],
-      ["report-unreached", "sql", "a silence matches everything"],
-      [
-        "notify-all-health-alerts = false\nreport-lost-input",
-        "stream",
-        "all hosts but one rename the field",
-      ],
+      ["lostInputs", "promql", "the measurement is renamed"],
+      ["dailySummary", "stream", "a silence is forgotten"],
+      ["unusableInputs", "ratio", "the status label is renamed"],
+      ["unusableInputs", "delayed", "the agents send seconds"],
+      ["lostInputs", "influxql", "all hosts but one rename the field"],
     ] as const,
     2,
   ),
 )(
-  "the simulation detects a missed page when the relevant health alert is turned off (case %#)",
-  (key, kind, name) => {
-    const plan = { ...planOf(kind, faultNamed(name), 1, SEED), settings: `${key} = false` };
-    expect(play(plan)).toEqual([expect.stringMatching(/^nobody has noticed in time/)]);
+  "the simulation detects a missed page without the relevant health check (case %#)",
+  (check, kind, name) => {
+    const { [check]: removed } = HEALTH_CHECKS;
+    delete HEALTH_CHECKS[check];
+    try {
+      const problems = play(planOf(kind, faultNamed(name), 1, SEED));
+      expect(problems).toEqual([expect.stringMatching(/^nobody has noticed in time/)]);
+    } finally {
+      HEALTH_CHECKS[check] = removed;
+    }
   },
 );

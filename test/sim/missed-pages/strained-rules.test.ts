@@ -12,8 +12,8 @@ afterEach(() => {
   globalThis.fetch = fetch;
 });
 
-function start(members: number, settings = "") {
-  const chain = new Chain({ kind: "promql", members, seed: 1, hasHealthRoute: true, settings });
+function start(members: number) {
+  const chain = new Chain({ kind: "promql", members, seed: 1, hasHealthRoute: true });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.start();
   return chain;
@@ -87,13 +87,3 @@ test.each(repeats([1, 3]))(
     expect(chain.recoveries).toEqual([expect.stringContaining(reason)]);
   },
 );
-
-test("with report-exceeded-limits off, a rule that exceeds its alert limit raises only a warning", () => {
-  const chain = start(1, "report-exceeded-limits = false");
-  chain.edit({ script: `${RULES.promql.rule}.limit(2)` });
-  chain.fleet.valueOf = () => 99;
-  chain.run(4);
-  expect(healthOf(chain).map(({ labels, text }) => [labels["severity"], text])).toEqual([
-    ["warning", expect.stringContaining("exceeded limit of 2")],
-  ]);
-});

@@ -10,8 +10,8 @@ afterEach(() => {
   globalThis.fetch = fetch;
 });
 
-function start(members = 1, { kind = "stream", settings = "", hasHealthRoute = true } = {}) {
-  const chain = new Chain({ kind, members, seed: 1, hasHealthRoute, settings });
+function start(members = 1, { kind = "stream", hasHealthRoute = true } = {}) {
+  const chain = new Chain({ kind, members, seed: 1, hasHealthRoute });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.start();
   return chain;
@@ -183,13 +183,6 @@ test("a firing alert that notified nobody triggers no daily summary in its first
   expect(summaries(chain)).toEqual([]);
   incident(chain);
   expect(summaries(chain)).toEqual([expect.stringMatching(/Young has 1 critical .*; rule had/)]);
-});
-
-test("without summarize-whole-day, the daily summary omits a resolved alert", () => {
-  const chain = start(1, { settings: "summarize-whole-day = false" });
-  chain.route('receiver: "null"');
-  incident(chain);
-  expect(summaries(chain)).toEqual([]);
 });
 
 test.each([

@@ -223,7 +223,7 @@ class Month {
       this.#call(({ cluster }) => cluster.acks.take(alert, draft));
     } else if (action.kind === "reassign" && isFiring && isThere) {
       const held = ack ?? rule.acknowledge(host, "manager", nowMs);
-      held.reassignments.push({ to: who, atMs: nowMs });
+      rule.reassign(host, held, who, nowMs);
       const draft = { who: "manager", isVerified: true, comment: "" };
       this.#call(({ cluster }) => cluster.acks.reassign(alert, who, draft));
     } else if (action.kind === "unack" && ack !== undefined) {

@@ -7,6 +7,7 @@
  */
 
 import { type Level, levelName, OK } from "#alert/level.ts";
+import { REASSIGNMENT_ANSWER_MS } from "#alert/limits.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { HOSTS, type Plan, START_MS } from "./plan.ts";
 
@@ -89,6 +90,16 @@ export class Rule {
     const ack = { who, from: atMs, until, reassignments: [] };
     this.#alert(host).acks.push(ack);
     return ack;
+  }
+
+  /** The acknowledgement ends if the reassignment of an alert that the rota pages gets no response. */
+  reassign(host: string, ack: Ack, to: string, atMs: number): void {
+    const isOwnEnd =
+      ack.until !== (ack.reassignments.at(-1)?.atMs ?? NEVER) + REASSIGNMENT_ANSWER_MS;
+    const endMs = atMs + REASSIGNMENT_ANSWER_MS;
+    if (this.levelOf(host, atMs) >= this.#plan.minLevel || this.#matchesFields)
+      ack.until = isOwnEnd ? Math.min(ack.until, endMs) : endMs;
+    ack.reassignments.push({ to, atMs });
   }
 
   silence(host: string, span: Span): void {

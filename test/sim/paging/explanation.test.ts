@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { RECOMMENDED } from "#config/recommended.ts";
+import { RULE_DEFAULTS } from "#config/sections/prometheus-rules.ts";
 import { play } from "./play.ts";
 import { Site } from "./site.ts";
 import { parseStory, TUTORIAL } from "./story.ts";
@@ -180,10 +180,7 @@ test.each(["on-call", "alertmanager"])(
   async (page) => {
     const [key] = /level: critical/.exec(readFileSync(`docs/${page}.md`, "utf8"));
     using site = await start(`{${key}, receiver: pager}`);
-    for (const severity of [
-      ...Bun.TOML.parse(RECOMMENDED["prometheus-rules"])["critical-severities"],
-      "Page",
-    ])
+    for (const severity of [...RULE_DEFAULTS["critical-severities"], "Page"])
       expect(await post(site, severity)).toBe("Anna was notified.");
     expect(await post(site, "warning")).toStartWith(NOT_ROUTED);
   },

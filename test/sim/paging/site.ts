@@ -2,7 +2,6 @@
 
 import { spyOn } from "bun:test";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { RECOMMENDED, sectionsText } from "#config/recommended.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { ntfy } from "#handlers/kinds/ntfy.ts";
 import { twilio } from "#handlers/kinds/twilio.ts";
@@ -18,14 +17,11 @@ const PUBLIC_URL = "http://127.0.0.1:9092";
 export const TWILIO_TOKEN = "token";
 const STEP_MS = 500;
 
-const configWith = (expires) =>
-  configOf(`${sectionsText({
-    ...RECOMMENDED,
-    http: `public-url = "${PUBLIC_URL}"`,
-    alert: RECOMMENDED["alert"]
-      .replace("charts = true", "")
-      .replace("stale-acks = true", `stale-acks = ${expires}`),
-  })}
+const config = configOf(`defaults = "1.10"
+[http]
+public-url = "${PUBLIC_URL}"
+[alert]
+charts = false
 [ntfy]
 enabled = true
 url = "http://127.0.0.1/ntfy"
@@ -95,8 +91,7 @@ export class Site {
     return Response.json({ status: "success" });
   });
 
-  constructor({ expires, health = false, members, owners, source }) {
-    const config = configWith(expires);
+  constructor({ health = false, members, owners, source }) {
     this.#config = config;
     // Every member owns the topics of scripts that go through routes.
     const isPosted = source !== "disk" && source !== "event";

@@ -156,7 +156,7 @@ function acknowledge(now, { acks, at, host, kind, to }) {
   const one = now.hosts[host];
   if (kind !== "reassign" || !one.ack) return;
   const own = one.ack.asked && one.ack.until === one.ack.asked.at + REASSIGNMENT;
-  if (matches(one, now.setup) && now.setup.expires)
+  if (matches(one, now.setup))
     one.ack.until = Math.min(own ? 1e9 : one.ack.until, at + REASSIGNMENT);
   one.ack.asked = { to, at };
   one.reasons++;
@@ -176,8 +176,7 @@ function setLevel({ line, setup }, one, level, at) {
     Object.assign(one, { delayFrom: one.beganAt, delayBy: at });
     // Each severity of a pager's alert is an alert of its own, with its own acknowledgement.
     if (setup.source === "pager" && level === 1 && !one.hasWarned) one.ack = undefined;
-    const endsWithShift = setup.expires || !["disk", "event"].includes(setup.source);
-    if (endsWithShift && one.ack?.wasOnCall && one.ack.who !== line[0]) restart(one, at);
+    if (one.ack?.wasOnCall && one.ack.who !== line[0]) restart(one, at);
     Object.assign(one, { firedAt: at, reasons: one.reasons + 1 });
   }
   const isLateRise = level > before && before > 0 && at - one.ack?.at >= RETURN;

@@ -289,13 +289,9 @@ const CASES = {
     "group=false: 0 crit, 20 volunteer, 60 ok, 120 crit, 140 unack, 400 ack",
     "anna ben anna ben",
   ],
-  "a posted alert that returns after the shift, without expire-stale-acks": [
-    "source=webhook expires=false: 0 crit, 20 ack, 40 handoff, 60 ok, 120 crit, 200 ack",
+  "a posted alert that returns after the shift": [
+    "source=webhook: 0 crit, 20 ack, 40 handoff, 60 ok, 120 crit, 200 ack",
     "anna ben",
-  ],
-  "a rule's alert that returns after the shift, without expire-stale-acks": [
-    "expires=false: 0 crit, 20 ack, 40 handoff, 60 ok, 120 crit, 200 ack",
-    "anna anna",
   ],
   "an acknowledged alert that returns during a silence": [
     ": 0 crit, 20 ack, 30 silence, 60 ok, 120 crit, 200 silence",

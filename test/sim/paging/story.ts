@@ -75,8 +75,6 @@ export function storyOf(seed) {
     caller: pick(["anna", "ben", "nobody"]),
     // The age of points, in seconds, as when an agent flushes after each interval.
     lag: seed % 4 === 1 ? 10 : 0,
-    // The setting `expire-stale-acks`.
-    expires: true,
     alarms: false,
   };
   if (seed % 10 === 7 && seed % 50 !== 7) return returnStory(setup, pick);
@@ -125,7 +123,7 @@ function returnStory(setup, pick) {
     return { at, kind, host: kind === "break" ? pick(HOSTS) : HOSTS[0] };
   });
   const source = pick(["disk", "disk", "webhook", "pager", "job"]);
-  return { setup: { ...setup, source, expires: pick([true, false]) }, actions };
+  return { setup: { ...setup, source }, actions };
 }
 
 /**
@@ -277,7 +275,6 @@ export const TUTORIAL = {
   caller: "nobody",
   lag: 0,
   alarms: false,
-  expires: true,
   health: false,
   after: 0,
 };
