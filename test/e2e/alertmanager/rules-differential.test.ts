@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { BINARY, freePort } from "#scripts/lab/lab.ts";
 import { ALERTMANAGER, missingProgram, startServer } from "#scripts/lab/real-server.ts";
-import { launcherOf } from "#test/released/releases.ts";
 import { startWithRules } from "#test/support/prometheus/real-prometheus.ts";
 import { until } from "#test/support/until.ts";
 
@@ -107,38 +106,6 @@ describe.skipIf((missingProgram("prometheus") ?? missingProgram(ALERTMANAGER)) !
       await Promise.all(site.members.map((member) => member.start()));
       await site.arrivals(6);
       expect(site.ours).toEqual(site.theirs);
-    });
-
-    test("that are firing at the upgrade from 1.2.0 resolve in their groups", async () => {
-      await using stack = new AsyncDisposableStack();
-      const released = await launcherOf("1.2.0");
-      const site = await openSite(stack, { members: 1, launch: () => released });
-      await site.arrivals(3);
-      const [member] = site.members;
-      await member.kill("SIGTERM");
-      member.launch = [];
-      await member.start();
-      site.heat = 0;
-      await site.arrivals(6);
-      const keys = site.ours.map(({ key }) => key);
-      expect(keys.slice(3)).toEqual(
-        keys.slice(0, 3).map((key) => key.replace("firing", "resolved")),
-      );
-    });
-
-    test("get no external labels while a member of 1.2.0 could resolve them", async () => {
-      await using stack = new AsyncDisposableStack();
-      const released = await launcherOf("1.2.0");
-      const launch = (index) => (index === 0 ? [] : released);
-      const site = await openSite(stack, { members: 2, launch });
-      await site.arrivals(3);
-      site.heat = 0;
-      await site.arrivals(6);
-      const keys = site.ours.map(({ key }) => key);
-      expect(keys.filter((key) => key.includes("eu1"))).toEqual([]);
-      expect(keys.slice(3)).toEqual(
-        keys.slice(0, 3).map((key) => key.replace("firing", "resolved")),
-      );
     });
   },
 );

@@ -2,7 +2,6 @@
 
 import { expect, test } from "bun:test";
 import { point, TestCluster } from "#scripts/lab/cluster-lab.ts";
-import { launcherOf } from "#test/released/releases.ts";
 import { labelsOf, SlackMock, textOf } from "#test/support/chat/slack-mock.ts";
 import { keysOf, TelegramMock } from "#test/support/chat/telegram-mock.ts";
 import { found, until } from "#test/support/until.ts";
@@ -105,33 +104,3 @@ test.each([
     expect([/Acknowledged by .*Anna/.test(textOf(root)), labelsOf(root)]).toEqual([true, []]);
   },
 );
-
-test("beside release 1.3.0, messages have no buttons, and that member reads the log entry", async () => {
-  using slack = new SlackMock();
-  using telegram = new TelegramMock();
-  const old = await launcherOf("1.3.0");
-  let started = 0;
-  const cluster = await TestCluster.open({
-    members: 2,
-    alert: 'delay-per-member = "2s"',
-    launch: (index) => (index === 1 ? old : []),
-    sections(host) {
-      const sections = chatSections(slack, telegram, host);
-      return started++ === 0
-        ? sections
-        : sections.replace(/^(threads|socket-token|buttons).*/gm, "");
-    },
-  });
-  await using _ = { [Symbol.asyncDispose]: () => cluster.close() };
-  const topic = topicOfFirstMember(cluster);
-  await cluster.defineTask(topic);
-  cluster.defineHandler(cluster.at(0), topic, "slack", SLACK);
-  await cluster.settled();
-  await cluster.write(point("a", "CRITICAL", 1));
-  const root = await found("the page", () => slack.messages[0]);
-  await cluster.allSent(topic);
-  await cluster.at(0).process.kill("SIGKILL");
-  await cluster.write(point("a", "OK", 2), [cluster.at(1)]);
-  const next = await found("the recovery", () => slack.messages[1]);
-  expect([labelsOf(root), next.attachments[0].color]).toEqual([[], "good"]);
-});

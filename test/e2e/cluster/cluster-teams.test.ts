@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { point, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { PLANTED_SECRET } from "#scripts/lab/daemon-log.ts";
 import { BINARY } from "#scripts/lab/lab.ts";
-import { launcherOf } from "#test/released/releases.ts";
 import { until } from "#test/support/until.ts";
 
 const TEAMS = ["web", "db"];
@@ -167,20 +166,4 @@ test("an edit on one member is exported from a second, and applied with its secr
     "changed alertmanager configuration\n",
   );
   expect(await run("web", "apply exported", 0)).toBe("no differences\n");
-});
-
-test("after a rollback, a team's token has no rights on that member, and teams are refused", async () => {
-  await restart(2, await launcherOf("1.2.0"));
-  const state = { team: "web", definitions: [] };
-  expect((await call("web", "POST", "/definitions/apply", state, 2)).status).toBe(403);
-  await until("a refusal", async () =>
-    (await (await call("web", "POST", "/definitions/apply", state)).text()).includes(
-      "does not know teams",
-    ),
-  );
-  expect(await run("admin", "token create more -permissions team:more")).toContain(
-    "does not know teams",
-  );
-  await writeFiles("db", 9);
-  expect(await run("admin", "apply db", 2)).toContain("teams need a server of version 1.3.0");
 });

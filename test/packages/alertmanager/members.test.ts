@@ -67,9 +67,9 @@ slow(
 );
 
 slow(
-  "a pod joins members of 1.2.0, a pod of 1.2.0 joins it, and the upgrade leaves no failed member",
+  "a pod joins members of 1.10.0, a pod of 1.10.0 joins it, and the upgrade leaves no failed member",
   async () => {
-    const released = await binaryOf("1.2.0");
+    const released = await binaryOf("1.10.0");
     await using set = await StatefulSet.open(OPERATOR);
     await set.start(0, released);
     await set.silence(0, "Old");
@@ -81,7 +81,7 @@ slow(
     await set.scale(3);
     await set.settled(["New", "Old"]);
     const rolledBack = await set.start(2, released);
-    await until("1.2.0 has joined", async () => (await set.silencesOf(rolledBack)).length === 2);
+    await until("1.10.0 has joined", async () => (await set.silencesOf(rolledBack)).length === 2);
   },
 );
 
