@@ -230,12 +230,10 @@ export class ComparedInput {
   }
 
   #peer(member: MemberId): PeerSharing {
-    const peer = this.#peers.get(member) ?? {
+    return this.#peers.getOrInsertComputed(member, () => ({
       sharing: "unknown",
       mismatches: 0,
       hasCountedMismatch: false,
-    };
-    this.#peers.set(member, peer);
-    return peer;
+    }));
   }
 }

@@ -27,8 +27,6 @@ export class AlertmanagerStats {
   readonly integrations = new Map<string, IntegrationStats>();
 
   of(type: string): IntegrationStats {
-    const stats = this.integrations.get(type) ?? new IntegrationStats();
-    this.integrations.set(type, stats);
-    return stats;
+    return this.integrations.getOrInsertComputed(type, () => new IntegrationStats());
   }
 }

@@ -174,11 +174,9 @@ export class InternalStats {
   }
 
   #isWanted(name: string): boolean {
-    let probe = this.#probes.get(name);
-    if (probe === undefined) {
-      probe = makeSeries(this.#settings.db, this.#settings.rp, name, {});
-      this.#probes.set(name, probe);
-    }
+    const probe = this.#probes.getOrInsertComputed(name, () =>
+      makeSeries(this.#settings.db, this.#settings.rp, name, {}),
+    );
     return this.#deps.engine.wantsOf(probe) !== false;
   }
 }

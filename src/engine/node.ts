@@ -306,11 +306,9 @@ export type AnyNodeSpec = NodeSpec<unknown>;
 export function defineNode<Options>(spec: NodeSpec<Options>): AnyNodeSpec {
   const read = new WeakMap<NodeDefinition["calls"], { readonly options: Options }>();
   const options = (definition: NodeDefinition): Options => {
-    let known = read.get(definition.calls);
-    if (known === undefined) {
-      known = { options: spec.options(definition) };
-      read.set(definition.calls, known);
-    }
+    const known = read.getOrInsertComputed(definition.calls, () => ({
+      options: spec.options(definition),
+    }));
     return known.options;
   };
   return { ...spec, options } as AnyNodeSpec;

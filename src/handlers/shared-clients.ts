@@ -41,11 +41,10 @@ export class SharedClients<Settings, C extends Closable> {
 
   lease(services: HandlerServices): ClientLease<Settings, C> {
     const { section } = services;
-    const pool = this.#pools.get(section) ?? {
+    const pool = this.#pools.getOrInsertComputed(section, () => ({
       handlers: 0,
       clients: new Map<string, PooledClient<C>>(),
-    };
-    this.#pools.set(section, pool);
+    }));
     pool.handlers++;
     let open = true;
     return {

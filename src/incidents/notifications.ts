@@ -189,17 +189,14 @@ class Words {
   }
 
   named(handler: string): Named {
-    const named = this.#names.get(handler) ?? this.#namer(handler);
-    this.#names.set(handler, named);
-    return named;
+    return this.#names.getOrInsertComputed(handler, () => this.#namer(handler));
   }
 
   /** Timers are monotonic, so finer times would change the response and its ETag with each request. */
   time(ms: number): string {
     const second = Math.round(ms / 1000);
-    const text =
-      this.#times.get(second) ?? new Date(second * 1000).toISOString().replace(".000", "");
-    this.#times.set(second, text);
-    return text;
+    return this.#times.getOrInsertComputed(second, () =>
+      new Date(second * 1000).toISOString().replace(".000", ""),
+    );
   }
 }

@@ -20,8 +20,7 @@ const waiting = new WeakMap<Clock, (() => void)[]>();
  * have yielded, only one of them resumes in each iteration.
  */
 export function yieldToEventLoop(clock: Clock): Promise<void> {
-  const queue = waiting.get(clock) ?? [];
-  waiting.set(clock, queue);
+  const queue = waiting.getOrInsert(clock, []);
   const resumeNext = (): void => {
     const next = queue.shift();
     if (queue.length > 0) clock.after(0, resumeNext);

@@ -21,8 +21,7 @@ class Message {
   constructor(bytes: Uint8Array) {
     for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
       const [field, type] = reader.tag();
-      const values = this.#fields.get(field) ?? [];
-      this.#fields.set(field, values);
+      const values = this.#fields.getOrInsert(field, []);
       if (type === WireType.Varint) values.push(BigInt(reader.uint64()));
       else if (type === WireType.LengthDelimited) values.push(reader.bytes());
       else reader.skip(type, field);

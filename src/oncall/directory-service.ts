@@ -85,13 +85,10 @@ export class DirectoryService implements Directory, ScheduleRecords {
   }
 
   #personOf({ definition }: PersonRecord): Person {
-    let person = this.#converted.get(definition);
-    if (person === undefined) {
+    return this.#converted.getOrInsertComputed(definition, () => {
       const { id, name, ways, zone } = definition;
-      person = { id, name, zone, ways: ways.map(contactMethodOf) };
-      this.#converted.set(definition, person);
-    }
-    return person;
+      return { id, name, zone, ways: ways.map(contactMethodOf) };
+    });
   }
 
   /**

@@ -49,8 +49,7 @@ export class RuleTwins {
     const ids = new Map<string, string>();
     for (const { id, tags, task } of this.#topics.events(RULES_TOPIC, OK) ?? []) {
       if (!task || tags === undefined) continue;
-      const postedId = this.#postedIds.get(tags) ?? idOf({ labels: tags });
-      this.#postedIds.set(tags, postedId);
+      const postedId = this.#postedIds.getOrInsertComputed(tags, () => idOf({ labels: tags }));
       if (postedId !== id) ids.set(postedId, id);
     }
     return ids;

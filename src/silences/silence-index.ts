@@ -76,17 +76,15 @@ export class SilenceIndex {
 
   #add(position: number, key: IndexKey, readerOf: (name: string) => Column["read"]): void {
     const { name, texts, isPrefix } = key;
-    const column: Column = this.#columns.get(name) ?? {
+    const column = this.#columns.getOrInsertComputed(name, () => ({
       read: readerOf(name),
       values: new Map(),
       prefixes: new Map(),
       prefixLengths: new Set(),
-    };
-    this.#columns.set(name, column);
+    }));
     const lists = isPrefix ? column.prefixes : column.values;
     for (const text of new Set(texts)) {
-      const list = lists.get(text) ?? [];
-      lists.set(text, list);
+      const list = lists.getOrInsert(text, []);
       list.push(position);
       if (isPrefix) column.prefixLengths.add(text.length);
     }

@@ -506,12 +506,9 @@ export class SqliteStore implements Store {
 
   /** Caches prepared statements until the store closes. There are only a few per table. */
   #statement(sql: string): Statement<Row, string[]> {
-    let statement = this.#statements.get(sql);
-    if (statement === undefined) {
-      statement = this.#database.prepare<Row, string[]>(sql);
-      this.#statements.set(sql, statement);
-    }
-    return statement;
+    return this.#statements.getOrInsertComputed(sql, () =>
+      this.#database.prepare<Row, string[]>(sql),
+    );
   }
 }
 

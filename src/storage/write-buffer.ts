@@ -205,11 +205,6 @@ export class WriteBuffer {
   }
 
   #rowsOf(table: string): Map<string, Write> {
-    let rows = this.#unconfirmed.get(table);
-    if (rows === undefined) {
-      rows = new Map();
-      this.#unconfirmed.set(table, rows);
-    }
-    return rows;
+    return this.#unconfirmed.getOrInsertComputed(table, () => new Map());
   }
 }

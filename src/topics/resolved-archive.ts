@@ -94,8 +94,7 @@ export class ResolvedArchive implements Archive {
       put(resolvedAlerts, topicEventKey(topic, id), { topic, state, resolvedAtMs }),
       "soon",
     );
-    const caches: Caches = this.#topics.get(topic) ?? { recent: new Map() };
-    this.#topics.set(topic, caches);
+    const caches = this.#topics.getOrInsertComputed(topic, () => ({ recent: new Map() }));
     caches.recent.delete(id);
     caches.summaries?.set(id, summary);
     caches.listing?.states.set(id, state);

@@ -23,8 +23,7 @@ export class DisabledServices {
     this.closed(topic);
     if (off.length === 0) return;
     const task = taskOf(topic);
-    const topics = this.#tasks.get(task) ?? new Map<string, readonly string[]>();
-    this.#tasks.set(task, topics.set(topic, off));
+    this.#tasks.getOrInsertComputed(task, () => new Map()).set(topic, off);
   }
 
   closed(topic: string): void {

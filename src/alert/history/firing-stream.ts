@@ -38,9 +38,7 @@ export class FiringStream {
     await this.#slice.each(events, (event) => {
       const key = alertKey(event);
       this.#emitIfWhole(key, event.time.ms);
-      const known = this.#events.get(key);
-      if (known === undefined) this.#events.set(key, [event]);
-      else known.push(event);
+      this.#events.getOrInsert(key, []).push(event);
     });
     const last = events.at(-1);
     if (last !== undefined)

@@ -62,8 +62,7 @@ export class LastAttempts {
     if (outcome !== "told" && outcome !== "failed") return;
     const { atMs, by, handler, inlineTopic = end.topic } = end;
     const key = attemptsKey(inlineTopic, handler);
-    const known = this.#known.get(key) ?? { sentMs: 0, failedMs: 0 };
-    this.#known.set(key, known);
+    const known = this.#known.getOrInsertComputed(key, () => ({ sentMs: 0, failedMs: 0 }));
     const isOwn = by === this.#deps.self();
     if (isOwn && outcome === "failed") known.failedMs = Math.max(known.failedMs, atMs);
     else if (isOwn) known.sentMs = Math.max(known.sentMs, atMs);

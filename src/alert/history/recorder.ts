@@ -273,11 +273,7 @@ export class HistoryRecorder {
   }
 
   #remember(topic: string, id: string, change: Change): void {
-    let ids = this.#changes.get(topic);
-    if (ids === undefined) {
-      ids = new Map();
-      this.#changes.set(topic, ids);
-    }
+    const ids = this.#changes.getOrInsertComputed(topic, () => new Map());
     ids.set(id, change);
     if (change.level === OK && ++this.#recovered > this.#sweepAt) this.#sweep();
   }

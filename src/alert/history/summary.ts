@@ -105,7 +105,7 @@ export class HistorySummarizer {
     if (event.ends.some(({ stage, handler }) => stage === "inhibit" && handler === "")) return;
     const { topic, id, level, previousLevel, time, message, taskName } = event;
     const key = JSON.stringify([topic, id]);
-    const track: Track & Pick<Noise, "topic" | "id"> = this.#tracks.get(key) ?? {
+    const track = this.#tracks.getOrInsertComputed(key, () => ({
       topic,
       id,
       endMs: this.#options.toMs,
@@ -116,8 +116,7 @@ export class HistorySummarizer {
       message: "",
       taskName,
       rule: ruleOf(topic, event),
-    };
-    this.#tracks.set(key, track);
+    }));
     track.oldest = event;
     track.handledMs = level === OK ? undefined : (event.assignees?.[0]?.atMs ?? track.handledMs);
     if (level === OK) {

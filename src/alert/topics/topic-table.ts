@@ -386,20 +386,15 @@ export class TopicTable {
   }
 
   #topic(id: string): Topic {
-    let topic = this.#topics.get(id);
-    if (topic === undefined) {
-      topic = {
-        id,
-        states: new Map(),
-        counts: [0, 0, 0, 0],
-        collected: 0,
-        beforeMerge: new Map(),
-        recovered: new Map(),
-        escalating: new Set(),
-      };
-      this.#topics.set(id, topic);
-    }
-    return topic;
+    return this.#topics.getOrInsertComputed(id, () => ({
+      id,
+      states: new Map(),
+      counts: [0, 0, 0, 0],
+      collected: 0,
+      beforeMerge: new Map(),
+      recovered: new Map(),
+      escalating: new Set(),
+    }));
   }
 
   #remember(topic: Topic, state: EventState, ageMs = 0): void {

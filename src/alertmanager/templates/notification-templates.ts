@@ -54,11 +54,9 @@ export class NotificationTemplates {
     const { name, source } = text;
     if (!source.includes("{{")) return source;
     const key = `${isHtml} ${name} ${source}`;
-    let template = this.#compiled.get(key);
-    if (template === undefined) {
-      template = this.#set.compile(parseFile(name, source, FUNCTIONS), FUNCTIONS, isHtml);
-      this.#compiled.set(key, template);
-    }
+    const template = this.#compiled.getOrInsertComputed(key, () =>
+      this.#set.compile(parseFile(name, source, FUNCTIONS), FUNCTIONS, isHtml),
+    );
     current = context;
     return template.render(data);
   }

@@ -160,8 +160,7 @@ export class PartialResponses {
         continue;
       }
       const now = this.#deps.clock.monoMs();
-      const since = this.#leaderless.get(key) ?? now;
-      this.#leaderless.set(key, since);
+      const since = this.#leaderless.getOrInsert(key, now);
       const lost = { ...partition, partitionErrorCode: LEADER_NOT_AVAILABLE };
       const alone = { topicMetadata: [{ ...one, partitionMetadata: [lost] }] };
       const error = await errorOf(codec, alone);

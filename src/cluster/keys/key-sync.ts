@@ -55,13 +55,11 @@ export class KeySync {
 
   /** Adopts the member's state if it is newer. Never rejects. */
   async fetch(member: MemberId): Promise<void> {
-    let fetching = this.#prompted.get(member);
-    if (fetching === undefined) {
-      fetching = this.#request(member, null)
+    const fetching = this.#prompted.getOrInsertComputed(member, () =>
+      this.#request(member, null)
         .catch(() => {})
-        .finally(() => this.#prompted.delete(member));
-      this.#prompted.set(member, fetching);
-    }
+        .finally(() => this.#prompted.delete(member)),
+    );
     await fetching;
   }
 

@@ -116,11 +116,10 @@ export class TaskPlacement {
   }
 
   #stateOf(member: MemberId): PlacementState {
-    const known = this.#states.get(member);
-    if (known !== undefined) return known;
-    const state: PlacementState = { isExcluded: false, since: undefined };
-    this.#states.set(member, state);
-    return state;
+    return this.#states.getOrInsertComputed(member, () => ({
+      isExcluded: false,
+      since: undefined,
+    }));
   }
 
   #step(state: PlacementState, isGone: boolean, now: number): boolean {

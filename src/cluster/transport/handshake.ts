@@ -49,11 +49,9 @@ export class Channel {
 
   /** Returns the 32-byte session key derived from a configured key. The result is cached. */
   keyOf(key: RingKey): Uint8Array {
-    const known = this.#keys.get(key);
-    if (known !== undefined) return known;
-    const made = this.#crypto.hkdf(key.bytes, this.#salt, this.#info, 32);
-    this.#keys.set(key, made);
-    return made;
+    return this.#keys.getOrInsertComputed(key, () =>
+      this.#crypto.hkdf(key.bytes, this.#salt, this.#info, 32),
+    );
   }
 }
 

@@ -37,12 +37,7 @@ export class HttpPosts implements HttpPoster {
   endpoint(name: string): PostEndpoint | undefined {
     const element = this.#options.endpoints().find(({ endpoint }) => endpoint === name);
     if (element === undefined) return undefined;
-    let known = this.#known.get(element);
-    if (known === undefined) {
-      known = endpointOf(element);
-      this.#known.set(element, known);
-    }
-    return known;
+    return this.#known.getOrInsertComputed(element, () => endpointOf(element));
   }
 
   async post(request: PostRequest, signal: AbortSignal): Promise<PostResponse> {

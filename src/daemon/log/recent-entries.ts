@@ -19,11 +19,7 @@ export class RecentEntries {
 
   add(entry: StampedEntry): void {
     const kind = entry.message === REQUEST_LOG_MESSAGE ? "request" : entry.level;
-    let kept = this.#kinds.get(kind);
-    if (kept === undefined) {
-      kept = [];
-      this.#kinds.set(kind, kept);
-    }
+    const kept = this.#kinds.getOrInsert(kind, []);
     kept.push({ sequence: this.#count++, entry: { ...entry, fields: small(entry.fields) } });
     if (kept.length > LOG_RECENT_MAX) kept.shift();
   }

@@ -286,17 +286,8 @@ const inherited = new WeakMap<readonly PropertySpec[], Map<string, ReadonlySet<s
 
 function inheritedNames(definition: NodeDefinition, handler: string): ReadonlySet<string> {
   const { properties } = definition.type;
-  let known = inherited.get(properties);
-  if (known === undefined) {
-    known = new Map();
-    inherited.set(properties, known);
-  }
-  let names = known.get(handler);
-  if (names === undefined) {
-    names = findInherited(properties, handler);
-    known.set(handler, names);
-  }
-  return names;
+  const known = inherited.getOrInsertComputed(properties, () => new Map());
+  return known.getOrInsertComputed(handler, () => findInherited(properties, handler));
 }
 
 /** A handler's property is inherited if its spec is the same object as the alert's. */

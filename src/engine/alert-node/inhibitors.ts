@@ -64,11 +64,7 @@ export class Inhibitors {
   }
 
   #listOf(rule: InhibitRule): TagList {
-    let lists = this.#categories.get(rule.category);
-    if (lists === undefined) {
-      lists = [];
-      this.#categories.set(rule.category, lists);
-    }
+    const lists = this.#categories.getOrInsert(rule.category, []);
     const name = JSON.stringify(rule.tags);
     let list = lists.find((known) => JSON.stringify(known.tags) === name);
     if (list === undefined) {

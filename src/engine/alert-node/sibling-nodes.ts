@@ -58,8 +58,7 @@ export class SiblingNodes {
     );
     const alerts = context.script().filter(({ type }) => type.method === "alert");
     if (context.isCopy || alerts.length === 1) return;
-    const all = running.get(context.task) ?? [];
-    running.set(context.task, all);
+    const all = running.getOrInsert(context.task, []);
     all.push(this);
     this.#all = all;
     context.onStop(() => void all.splice(all.indexOf(this), 1));

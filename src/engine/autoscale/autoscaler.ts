@@ -256,12 +256,7 @@ export class Autoscaler extends ForwardingNode {
 
   #replicasOf(resource: ScaledResource): ReplicaState {
     const key = keyOf(resource);
-    let replicas = this.#replicas.get(key);
-    if (replicas === undefined) {
-      replicas = newReplicaState(resource);
-      this.#replicas.set(key, replicas);
-    }
-    return replicas;
+    return this.#replicas.getOrInsertComputed(key, () => newReplicaState(resource));
   }
 
   #restore([namespace, kind, name, increasedAt, decreasedAt]: readonly unknown[]): void {

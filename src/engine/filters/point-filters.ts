@@ -68,11 +68,10 @@ export class PointFilters {
     rejectStaticErrors(expression);
     const lambda = compileLambda(expression);
     if (!lambda.isPure) return new OwnFilter(lambda, this.#services);
-    let filter = this.#shared.get(lambda);
-    if (filter === undefined) {
-      filter = new SharedFilter(lambda, this.#services, this.#run);
-      this.#shared.set(lambda, filter);
-    }
+    const filter = this.#shared.getOrInsertComputed(
+      lambda,
+      () => new SharedFilter(lambda, this.#services, this.#run),
+    );
     filter.references++;
     return filter;
   }

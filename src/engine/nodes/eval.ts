@@ -261,15 +261,12 @@ const knownInputs = new WeakMap<Options, readonly string[]>();
 
 /** The fields and tags that a point must have, as opposed to the results of earlier expressions. */
 function inputNames(options: Options): readonly string[] {
-  let names = knownInputs.get(options);
-  if (names === undefined) {
+  return knownInputs.getOrInsertComputed(options, () => {
     const { lambdas: expressions, as, keep } = options;
-    names = [...expressions.map(referencesOf), keep === "all" ? [] : (keep ?? [])].flatMap(
+    return [...expressions.map(referencesOf), keep === "all" ? [] : (keep ?? [])].flatMap(
       (used, i) => used.filter((name) => !as.slice(0, i).includes(name)),
     );
-    knownInputs.set(options, names);
-  }
-  return names;
+  });
 }
 
 function sameTypes(

@@ -52,8 +52,7 @@ function planOf(from: readonly Shape[]): Plan {
   const places: number[] = [];
   for (const { names, types: given } of from) {
     for (const [i, name] of names.entries()) {
-      const place = slots.get(name) ?? slots.size;
-      slots.set(name, place);
+      const place = slots.getOrInsert(name, slots.size);
       types[place] = given[i] as FieldType;
       places.push(place);
     }

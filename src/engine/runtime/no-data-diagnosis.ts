@@ -12,9 +12,7 @@ export type Arrivals = ReadonlyMap<string, readonly Dbrp[]>;
 export function arrivalsOf(ingress: readonly IngressCount[]): Arrivals {
   const places = new Map<string, Dbrp[]>();
   for (const { db, rp, measurement } of ingress) {
-    const known = places.get(measurement);
-    if (known === undefined) places.set(measurement, [{ db, rp }]);
-    else known.push({ db, rp });
+    places.getOrInsert(measurement, []).push({ db, rp });
   }
   return places;
 }

@@ -70,8 +70,7 @@ export class TaskMemories {
     if (type !== "stream") return;
     for (const dbrp of dbrps) {
       const key = keyOf(dbrp);
-      const counts = this.#counts.get(key) ?? new Map<number, number>();
-      this.#counts.set(key, counts);
+      const counts = this.#counts.getOrInsertComputed(key, () => new Map<number, number>());
       const count = (counts.get(ms) ?? 0) + change;
       if (count > 0) counts.set(ms, count);
       else counts.delete(ms);

@@ -150,9 +150,7 @@ const FORMATTING = new Set(["position", "written", "comments", "parens", "multiL
 const callTexts = new WeakMap<PropertyCall, string>();
 
 function describeCall(call: PropertyCall): string {
-  const text = callTexts.get(call) ?? describe(call);
-  callTexts.set(call, text);
-  return text;
+  return callTexts.getOrInsertComputed(call, () => describe(call));
 }
 
 function describe(value: unknown): string {

@@ -185,9 +185,7 @@ export class StatusReader implements RuleStatuses, InputSamples {
   }
 
   #silentOf(task: AgedTask): SilentGroups {
-    const silent = this.#silent.get(task) ?? new SilentGroups(task);
-    this.#silent.set(task, silent);
-    return silent;
+    return this.#silent.getOrInsertComputed(task, () => new SilentGroups(task));
   }
 
   #ofTask(task: AgedTask, { examples: examplesMax, census: wanted }: StatusQuery): RuleStatus {
@@ -333,8 +331,7 @@ function lastingFaultsOf({ pipeline, graceMs }: AgedTask, nowMs: number): readon
       const isExpected = status.expectsMissingData && (!isBlind || isNull);
       const isQuiet = definition.calls.some(({ name }) => name === "quiet");
       if (state === "no-data" && (isQuiet || isExpected)) continue;
-      const cause = causes.get(reason) ?? { fault, groups: new Set() };
-      causes.set(reason, cause);
+      const cause = causes.getOrInsertComputed(reason, () => ({ fault, groups: new Set() }));
       cause.groups.add(group.id);
     }
   }

@@ -36,9 +36,7 @@ const parsed = new Map<string, Template>();
 export function cachedTemplate(name: string, text: string): Template {
   const key = `${name} ${text}`;
   if (parsed.size >= TEMPLATES_KEPT_MAX && !parsed.has(key)) parsed.clear();
-  const template = parsed.get(key) ?? optionTemplate(name, text);
-  parsed.set(key, template);
-  return template;
+  return parsed.getOrInsertComputed(key, () => optionTemplate(name, text));
 }
 
 /** Renders a template with the standard handler data. Returns `fallback` if that fails. */

@@ -51,11 +51,7 @@ const counters = new WeakMap<object, HttpCounters>();
 
 /** The counters of the server with these services. */
 export function httpCounters(services: object): HttpCounters {
-  const known = counters.get(services);
-  if (known !== undefined) return known;
-  const fresh = new HttpCounters();
-  counters.set(services, fresh);
-  return fresh;
+  return counters.getOrInsertComputed(services, () => new HttpCounters());
 }
 
 export function httpStatistic(services: object): Statistic {

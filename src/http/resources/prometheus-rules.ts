@@ -46,9 +46,7 @@ export const prometheusRules = [
         isWanted("rule_name", name) && isWanted("rule_group", group) && isWanted("file", file);
       if (!isShown) continue;
       const key = JSON.stringify([file, group]);
-      const known = groups.get(key);
-      if (known === undefined) groups.set(key, [rule]);
-      else known.push(rule);
+      groups.getOrInsert(key, []).push(rule);
     }
     return success({ groups: [...groups.values()].map((batch) => groupOf(batch, hasAlerts)) });
   }),

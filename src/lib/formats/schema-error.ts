@@ -13,8 +13,7 @@ const checks = new WeakMap<TSchema, TypeCheck<TSchema>>();
 
 /** Each schema is compiled on first use, because most daemons use only a few. */
 export function matches<T extends TSchema>(schema: T, input: unknown): input is Static<T> {
-  const check = checks.get(schema) ?? TypeCompiler.Compile<TSchema>(schema);
-  checks.set(schema, check);
+  const check = checks.getOrInsertComputed(schema, () => TypeCompiler.Compile<TSchema>(schema));
   return check.Check(input);
 }
 

@@ -103,8 +103,7 @@ export class OwnerLiveness {
     if (this.#links.get(member.id) === "refused") return "gone_refused";
     if (status !== "dead") return undefined;
     if (member.crashEvidence) return "gone_dead_refused";
-    const since = this.#deadSince.get(member.id) ?? now;
-    this.#deadSince.set(member.id, since);
+    const since = this.#deadSince.getOrInsert(member.id, now);
     const isUp = this.#links.get(member.id) === "up";
     // Use the same sum as `nextAt`, because a subtraction could round to just below the delay.
     return !isUp && now >= since + this.#delayMs ? "gone_dead_silent" : undefined;

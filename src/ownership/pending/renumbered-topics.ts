@@ -18,8 +18,7 @@ export class RenumberedTopics {
     }
     for (const pending of events) {
       const key = rowKey(to, pending.event.id);
-      const ahead = this.#ahead.get(key) ?? [];
-      this.#ahead.set(key, ahead);
+      const ahead = this.#ahead.getOrInsert(key, []);
       ahead.push(pending);
     }
   }

@@ -270,11 +270,6 @@ export class Outbox {
   }
 
   #peer(member: MemberId): PeerQueue {
-    let queue = this.#peers.get(member);
-    if (queue === undefined) {
-      queue = new PeerQueue();
-      this.#peers.set(member, queue);
-    }
-    return queue;
+    return this.#peers.getOrInsertComputed(member, () => new PeerQueue());
   }
 }

@@ -40,9 +40,7 @@ const RESET_CLOCK_MS = 30 * DAY_MS;
 
 /** Compiles a definition once. Throws `invalid`. */
 export function mappingOf(definition: SourceDefinition, clock: Clock): Mapping {
-  const mapping = mappings.get(definition) ?? new Mapping(definition, clock);
-  mappings.set(definition, mapping);
-  return mapping;
+  return mappings.getOrInsertComputed(definition, () => new Mapping(definition, clock));
 }
 
 export class Mapping {

@@ -180,12 +180,11 @@ class EventCollector {
   }
 
   of(topic: string): TopicEvents {
-    let collected = this.#byTopic.get(topic);
-    if (collected === undefined) {
-      collected = { events: [], counts: {}, firing: new Set() };
-      this.#byTopic.set(topic, collected);
-    }
-    return collected;
+    return this.#byTopic.getOrInsertComputed(topic, () => ({
+      events: [],
+      counts: {},
+      firing: new Set(),
+    }));
   }
 }
 

@@ -73,8 +73,7 @@ export class ReplayedAlerts {
   }
 
   #know(topic: string, raised: Raised): void {
-    const known = this.#raised.get(topic) ?? new Map<string, Raised>();
-    this.#raised.set(topic, known.set(raised.state.id, raised));
+    this.#raised.getOrInsertComputed(topic, () => new Map()).set(raised.state.id, raised);
   }
 
   /**

@@ -22,8 +22,7 @@ const outlines = new WeakMap<ConfigSource, Outline>();
 /** Readers get no values but rotas, because addresses are personal details. */
 export function outlineOf(source: ConfigSource | undefined, isReader: boolean): Outline {
   if (source === undefined) return { routes: [], receivers: [], "time-intervals": [] };
-  const outline = outlines.get(source) ?? readOutline(source);
-  outlines.set(source, outline);
+  const outline = outlines.getOrInsertComputed(source, () => readOutline(source));
   if (!isReader) return outline;
   const hide = (one: FileIntegration) => (one.type === "rota" ? one : { ...one, values: {} });
   const receivers = outline.receivers.map((one) => ({

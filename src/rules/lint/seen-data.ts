@@ -26,8 +26,7 @@ export class SeenData {
 
   /** An empty `dbrps` stands for all databases. */
   find(name: string, dbrps: readonly Dbrp[]): readonly KnownMeasurement[] {
-    const all = this.#measurements.get(name) ?? this.#engine.measurements(name);
-    this.#measurements.set(name, all);
+    const all = this.#measurements.getOrInsertComputed(name, () => this.#engine.measurements(name));
     return all.filter((one) => isIn(dbrps, one));
   }
 

@@ -30,9 +30,7 @@ export function tagFate(alert: NodeDefinition, tag: Tag): TagFate {
   if (condition === undefined) return "excluded";
   const flows = new Map<NodeDefinition, Flow>();
   const flowOf = (node: NodeDefinition): Flow => {
-    const flow = flows.get(node) ?? flowAfter(node, node.parents.map(flowOf), tag);
-    flows.set(node, flow);
-    return flow;
+    return flows.getOrInsertComputed(node, () => flowAfter(node, node.parents.map(flowOf), tag));
   };
   const { fate, isBatch, isGrouped } = flowOf(alert);
   if (fate !== "kept") return fate;

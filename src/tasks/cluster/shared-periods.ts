@@ -112,8 +112,7 @@ export class SharedPeriods implements PeriodMarks {
   }
 
   #recordBid(task: string, bid: number): void {
-    const bids = this.#bids.get(task) ?? new Map<number, number>();
-    this.#bids.set(task, bids.set(bid, this.#deps.clock.monoMs()));
+    this.#bids.getOrInsertComputed(task, () => new Map()).set(bid, this.#deps.clock.monoMs());
   }
 
   #sendSoon(key: string, mark: SentMark): void {

@@ -97,8 +97,7 @@ function problemOf(
   // The index in `types` currently chosen for each reference, in order of first use.
   const chosen = new Map<string, number>();
   const typeOf = (name: string): LambdaType => {
-    const at = chosen.get(name) ?? 0;
-    chosen.set(name, at);
+    const at = chosen.getOrInsert(name, 0);
     return types[at] ?? "missing";
   };
   let first: string | undefined;

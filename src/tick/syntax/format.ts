@@ -33,11 +33,7 @@ const layouts = new WeakMap<object, readonly string[]>();
 export function formatScript(script: string): string {
   const { program, literals } = lastTree(script);
   if (program.form === undefined) return formatProgram(program);
-  let layout = layouts.get(program.form);
-  if (layout === undefined) {
-    layout = layoutOf(program, literals);
-    layouts.set(program.form, layout);
-  }
+  const layout = layouts.getOrInsertComputed(program.form, () => layoutOf(program, literals));
   if (layout.length !== literals.length + 1) return formatProgram(program);
   return layout.reduce(
     (text, part, i) => text + formatExpression(literals[i - 1] as Expression) + part,

@@ -264,11 +264,9 @@ export class PacketCodec {
   }
 
   #ownKey(key: RingKey): Uint8Array {
-    const known = this.#own.get(key);
-    if (known !== undefined) return known;
-    const made = this.#derive(key, this.#ids.bytesOf(this.#identity.id), this.#identity.boot);
-    this.#own.set(key, made);
-    return made;
+    return this.#own.getOrInsertComputed(key, () =>
+      this.#derive(key, this.#ids.bytesOf(this.#identity.id), this.#identity.boot),
+    );
   }
 
   #peerKey(bytes: Uint8Array, view: DataView, key: RingKey): Uint8Array {

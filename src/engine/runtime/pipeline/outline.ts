@@ -18,11 +18,10 @@ const outlines = new WeakMap<NodeType, SharedValues<readonly NodeDefinition[]>>(
 export function outlineOf(nodes: readonly NodeDefinition[]): readonly NodeDefinition[] {
   const [source] = nodes;
   if (source === undefined) return nodes;
-  let known = outlines.get(source.type);
-  if (known === undefined) {
-    known = new SharedValues(SHARED_VALUES_MAX);
-    outlines.set(source.type, known);
-  }
+  const known = outlines.getOrInsertComputed(
+    source.type,
+    () => new SharedValues(SHARED_VALUES_MAX),
+  );
   return known.of(nodes.map(formOf).join(" "), () => makeOutline(nodes));
 }
 
