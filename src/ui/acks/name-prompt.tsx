@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useOwnName } from "../api/user.ts";
+import { InputField } from "../components/form.tsx";
 
 type Action = (name: string) => void;
 
@@ -59,18 +60,15 @@ function NameDialog({ onConfirm, onCancel }: Props) {
         Your name is shown on the alerts that you acknowledge. It is saved in this browser.
       </p>
       <form onSubmit={submit}>
-        <label>
-          Your name
-          <input
-            class="field"
-            value={typed}
-            autoComplete="name"
-            required
-            pattern=".*\S.*"
-            maxLength={100}
-            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label="Your name"
+          value={typed}
+          autoComplete="name"
+          required
+          pattern=".*\S.*"
+          maxLength={100}
+          onChange={setTyped}
+        />
         <p class="go">
           <button type="submit" class="primary">
             Continue

@@ -6,6 +6,7 @@ import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CliHint } from "../components/cli-hint.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
+import { InputField } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -71,16 +72,13 @@ export function ConfigPage({ route }: { route: Route }) {
           <FirstCommand one={changed[0]} />
         </>
       )}
-      <label class="search settings-search">
-        <span class="unseen">Search sections and options</span>
-        <input
-          class="field"
-          value={filter}
-          placeholder="Search sections and options"
-          spellcheck={false}
-          onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
-        />
-      </label>
+      <InputField
+        label={<span class="unseen">Search sections and options</span>}
+        class="search settings-search"
+        value={filter}
+        placeholder="Search sections and options"
+        onChange={(value) => updateRoute(route, { q: value })}
+      />
       {found.length === 0 && <p class="none">No sections or options match your search.</p>}
       {parts.map(
         ([title, elements]) =>

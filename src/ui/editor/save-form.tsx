@@ -10,6 +10,7 @@ import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { InputField, RadioGroup } from "../components/form.tsx";
 import { saveTaskForTeam } from "../teams/apply.ts";
 import { TeamField } from "../teams/team-field.tsx";
 import { Changes } from "./changes.tsx";
@@ -106,33 +107,25 @@ export function SaveForm(props: Props) {
       onKeyDown={({ key }) => key === "Escape" && onClose()}
     >
       {saved === undefined ? (
-        <label>
-          <span>{isRuleFile ? "Rule file" : "Rule ID"}</span>
-          <input
-            class="field"
-            required
-            value={id}
-            spellcheck={false}
-            onInput={({ currentTarget }) => setId(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label={<span>{isRuleFile ? "Rule file" : "Rule ID"}</span>}
+          required
+          value={id}
+          onChange={setId}
+        />
       ) : (
         <Changes lines={differences(saved, written)} />
       )}
       {saved === undefined && <TeamField team={team} onChange={props.setTeam} />}
       {saved === undefined && !isPlaced && !isRuleFile && (
-        <label>
-          <span>Database and retention policy</span>
-          <input
-            class="field"
-            required
-            pattern=".+\..+"
-            title="telegraf.autogen"
-            value={source}
-            spellcheck={false}
-            onInput={({ currentTarget }) => setSource(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label={<span>Database and retention policy</span>}
+          required
+          pattern=".+\..+"
+          title="telegraf.autogen"
+          value={source}
+          onChange={setSource}
+        />
       )}
       {hasOthers && saved?.cluster !== true && <Members isShared={isShared} onChange={setShared} />}
       <p class="aside">{verdict}</p>
@@ -163,20 +156,8 @@ const MEMBERS = [
 /** Chooses between a cluster task and a task that runs only on this member. */
 function Members(props: { isShared: boolean; onChange: (isShared: boolean) => void }) {
   return (
-    <fieldset class="choice">
-      <legend>Run on</legend>
-      {MEMBERS.map(([value, name]) => (
-        <label key={name}>
-          <input
-            type="radio"
-            name="members"
-            checked={value === props.isShared}
-            onChange={() => props.onChange(value)}
-          />
-          <span>{name}</span>
-        </label>
-      ))}
+    <RadioGroup legend="Run on" options={MEMBERS} value={props.isShared} onChange={props.onChange}>
       <small>{MEMBERS.find(([value]) => value === props.isShared)?.[2]}</small>
-    </fieldset>
+    </RadioGroup>
   );
 }

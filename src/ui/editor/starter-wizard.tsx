@@ -6,6 +6,7 @@ import type { FormValues } from "#api/rule-form.ts";
 import { ANY_RESULT, EACH_SERIES, numericFields } from "#api/rule-terms.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
+import { RadioGroup } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { useKept } from "../components/use-kept.ts";
 import { TextField } from "../routes/fields.tsx";
@@ -175,20 +176,12 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
             onChange={(compared) => change({ isRate: compared === "rate" })}
           />
         )}
-        <fieldset class="choice">
-          <legend>Condition</legend>
-          {["above", "below", ...(isProm ? [ANY_RESULT] : [])].map((direction) => (
-            <label key={direction}>
-              <input
-                type="radio"
-                name="way"
-                checked={values.direction === direction}
-                onChange={() => change({ direction })}
-              />
-              <span>{direction}</span>
-            </label>
-          ))}
-        </fieldset>
+        <RadioGroup
+          legend="Condition"
+          options={["above", "below", ...(isProm ? [ANY_RESULT] : [])].map((one) => [one, one])}
+          value={values.direction}
+          onChange={(direction) => change({ direction })}
+        />
         {values.direction !== ANY_RESULT && field("limit", "Threshold", number)}
         {field("minutes", "For (minutes)", { ...number, min: 0 })}
       </div>

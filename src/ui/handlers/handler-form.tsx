@@ -6,6 +6,7 @@ import { kindName } from "#domain/service-names.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { FormError, InputField } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { useNight } from "../components/night.tsx";
 import { useRoutedTopics } from "../routes/use-routed-topics.ts";
@@ -100,11 +101,7 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
           . A handler sends its alerts in addition, without their grouping.
         </p>
       )}
-      {errorText !== "" && (
-        <p class="covers failure" role="alert">
-          Could not save the handler: {escapeHidden(errorText)}
-        </p>
-      )}
+      <FormError prefix="Could not save the handler" text={errorText} />
       <div class="go">
         <button type="submit" class="primary" disabled={isIncomplete}>
           {isNew ? "Create handler" : "Save"}
@@ -167,45 +164,36 @@ function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps
       </label>
       {isNew && (
         <>
-          <label class="why by">
-            Topic
-            <input
-              class="field"
-              value={draft.topic}
-              placeholder="topic"
-              list="known-topics"
-              spellcheck={false}
-              onInput={({ currentTarget }) => change({ topic: currentTarget.value })}
-            />
-          </label>
+          <InputField
+            label="Topic"
+            class="why by"
+            value={draft.topic}
+            placeholder="topic"
+            list="known-topics"
+            onChange={(value) => change({ topic: value })}
+          />
           <datalist id="known-topics">
             {topics.map((topic) => (
               <option key={topic} value={topic} />
             ))}
           </datalist>
-          <label class="why by">
-            Handler ID
-            <input
-              class="field"
-              value={draft.id}
-              placeholder={draft.kind || "name"}
-              spellcheck={false}
-              onInput={({ currentTarget }) => change({ id: currentTarget.value })}
-            />
-          </label>
+          <InputField
+            label="Handler ID"
+            class="why by"
+            value={draft.id}
+            placeholder={draft.kind || "name"}
+            onChange={(value) => change({ id: value })}
+          />
         </>
       )}
-      <label class="why">
-        Match
-        <input
-          class="field"
-          value={draft.match ?? ""}
-          placeholder="Optional, such as changed()"
-          list="usual-matches"
-          spellcheck={false}
-          onInput={({ currentTarget }) => change({ match: currentTarget.value })}
-        />
-      </label>
+      <InputField
+        label="Match"
+        class="why"
+        value={draft.match ?? ""}
+        placeholder="Optional, such as changed()"
+        list="usual-matches"
+        onChange={(value) => change({ match: value })}
+      />
       <datalist id="usual-matches">
         {matchesFor(useNight()).map(([match, says]) => (
           <option key={match} value={match} label={says} />
@@ -213,26 +201,18 @@ function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps
       </datalist>
       <fieldset class="waits">
         <legend>Timing</legend>
-        <label>
-          First notification after{" "}
-          <input
-            class="field"
-            value={draft.after ?? ""}
-            placeholder="0s"
-            spellcheck={false}
-            onInput={({ currentTarget }) => change({ after: currentTarget.value })}
-          />
-        </label>
-        <label>
-          Repeat interval
-          <input
-            class="field"
-            value={draft.repeat ?? ""}
-            placeholder="never"
-            spellcheck={false}
-            onInput={({ currentTarget }) => change({ repeat: currentTarget.value })}
-          />
-        </label>
+        <InputField
+          label="First notification after"
+          value={draft.after ?? ""}
+          placeholder="0s"
+          onChange={(value) => change({ after: value })}
+        />
+        <InputField
+          label="Repeat interval"
+          value={draft.repeat ?? ""}
+          placeholder="never"
+          onChange={(value) => change({ repeat: value })}
+        />
         <small>
           Durations such as 15m or 1h. Both apply only while the alert is unacknowledged.
         </small>

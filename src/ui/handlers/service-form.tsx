@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { kindName } from "#domain/service-names.ts";
 import type { ApiError } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { FormError } from "../components/form.tsx";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
@@ -99,11 +100,7 @@ export function ServiceForm({ name, onClose, isInDialog = false }: Props) {
           {fields(settings.filter(isAdvanced))}
         </details>
       )}
-      {errorText !== "" && (
-        <p class="covers failure" role="alert">
-          Could not save the settings: {escapeHidden(errorText)}
-        </p>
-      )}
+      <FormError prefix="Could not save the settings" text={errorText} />
       {saved !== undefined && <Outcome {...{ name, isInDialog }} {...saved} />}
       <div class="go">
         <button type="submit" class="primary" disabled={element === undefined}>

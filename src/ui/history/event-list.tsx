@@ -5,7 +5,8 @@ import type { HistoryEvent, Mark } from "#api/history.ts";
 import { pageTitle } from "#domain/page-title.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { type ApiError, listHistory } from "../api/api.ts";
-import { LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
+import { ErrorMessage } from "../components/action-runner.tsx";
+import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateName } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import type { HistoryQuery } from "./query.ts";
@@ -64,12 +65,7 @@ export function HistoryEvents({ query, marks, round }: Props) {
   return (
     <section>
       <h2 class="part">Events</h2>
-      {errorText !== "" && (
-        <p class="error-message" role="alert">
-          <StatusIcon name="failure" />
-          {escapeHidden(errorText)}
-        </p>
-      )}
+      <ErrorMessage text={errorText} />
       <ol class="lines history-events">
         {rows.map(({ at, event, mark }) => (
           <li key={event === undefined ? mark?.id : JSON.stringify([event.topic, event.id, at])}>

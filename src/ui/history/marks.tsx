@@ -3,10 +3,12 @@
 import { useRef, useState } from "preact/hooks";
 import type { Mark } from "#api/history.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { FormButtons, FormError, InputField, useSubmit } from "../components/form.tsx";
 import { formatTimeField } from "../components/format.ts";
-import { StatusIcon, Time } from "../components/level-icon.tsx";
+import { Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
@@ -23,16 +25,11 @@ interface Props {
 
 export function MarkList({ marks, isKnown, refresh }: Props) {
   const [isCreating, setCreating] = useState(false);
-  const [errorText, setErrorText] = useState("");
-  const end = async ({ id }: Mark): Promise<void> => {
-    try {
-      await call("DELETE /alerts/marks/:id", { params: { id } });
-      setErrorText("");
-    } catch (error) {
-      setErrorText(`Could not remove the mark: ${(error as ApiError).message}`);
-    }
-    refresh();
-  };
+  const { errorText, runAction } = useActionRunner(refresh);
+  const end = ({ id }: Mark): Promise<void> =>
+    runAction("Could not remove the mark", () =>
+      call("DELETE /alerts/marks/:id", { params: { id } }),
+    );
   return (
     <section>
       <div class="heading part">
@@ -45,12 +42,7 @@ export function MarkList({ marks, isKnown, refresh }: Props) {
           </Permitted>
         )}
       </div>
-      {errorText !== "" && (
-        <p class="error-message" role="alert">
-          <StatusIcon name="failure" />
-          {errorText}
-        </p>
-      )}
+      <ErrorMessage text={errorText} />
       {isCreating && (
         <MarkForm
           isKnown={isKnown}
@@ -102,21 +94,15 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
   const [text, setText] = useState("");
   const [time, setTime] = useState(() => formatTimeField(Date.now()));
   const [author, setAuthor] = useState(() => localStorage.getItem(AUTHOR_KEY) ?? "");
-  const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLInputElement>(null);
   useInitialFocus(() => first.current);
   const at = parseTimeField(time).ms || Date.now();
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      const user = author.trim();
-      await call("POST /alerts/marks", { body: { text, time: new Date(at).toISOString(), user } });
-      if (!isKnown) localStorage.setItem(AUTHOR_KEY, user);
-      onDone();
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-    }
-  };
+  const { errorText, submit } = useSubmit(async () => {
+    const user = author.trim();
+    await call("POST /alerts/marks", { body: { text, time: new Date(at).toISOString(), user } });
+    if (!isKnown) localStorage.setItem(AUTHOR_KEY, user);
+    onDone();
+  });
   const isEmpty = text.trim() === "";
   return (
     <form
@@ -147,35 +133,24 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
         />
       </label>
       {!isKnown && (
-        <label class="why by">
-          Author
-          <input
-            class="field"
-            value={author}
-            placeholder="your name"
-            autoComplete="username"
-            onInput={({ currentTarget }) => setAuthor(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label="Author"
+          class="why by"
+          value={author}
+          placeholder="your name"
+          autoComplete="username"
+          onChange={setAuthor}
+        />
       )}
-      {errorText !== "" && (
-        <p class="covers failure" role="alert">
-          Could not create the mark: {errorText}
-        </p>
-      )}
-      <div class="go">
-        <button type="submit" class="primary" disabled={isEmpty}>
-          Create mark
-        </button>
-        <button type="button" class="link" onClick={onCancel}>
-          Cancel
-        </button>
-        {!isEmpty && (
-          <code class="cli">
-            kapacitor alert mark {shellWord(text)} -at {new Date(at).toISOString()}
-          </code>
-        )}
-      </div>
+      <FormError prefix="Could not create the mark" text={errorText} />
+      <FormButtons
+        action="Create mark"
+        disabled={isEmpty}
+        onCancel={onCancel}
+        command={
+          !isEmpty && `kapacitor alert mark ${shellWord(text)} -at ${new Date(at).toISOString()}`
+        }
+      />
     </form>
   );
 }

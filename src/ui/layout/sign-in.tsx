@@ -3,6 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Session } from "#api/users.ts";
 import { type ApiError, call, setConnectionState } from "../api/api.ts";
+import { InputField } from "../components/form.tsx";
 import { setTitle } from "../components/title.ts";
 
 interface Props {
@@ -53,28 +54,22 @@ export function SignIn({ session, isExpired, onDone }: Props) {
         </a>
       )}
       <form onSubmit={submit}>
-        <label>
-          Username
-          <input
-            class="field"
-            ref={field}
-            value={name}
-            autoComplete="username"
-            required
-            onInput={({ currentTarget }) => setName(currentTarget.value)}
-          />
-        </label>
-        <label>
-          Password
-          <input
-            class="field"
-            type="password"
-            value={password}
-            autoComplete="current-password"
-            required
-            onInput={({ currentTarget }) => setPassword(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label="Username"
+          inputRef={field}
+          value={name}
+          autoComplete="username"
+          required
+          onChange={setName}
+        />
+        <InputField
+          label="Password"
+          type="password"
+          value={password}
+          autoComplete="current-password"
+          required
+          onChange={setPassword}
+        />
         {errorText !== "" && (
           <p class="failure" role="alert">
             {errorText}

@@ -2,6 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { RadioGroup } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -113,20 +114,12 @@ function FilterBar({ route, field, wanted }: FilterBarProps) {
           }
         />
       </label>
-      <fieldset class="choice">
-        <legend>Level</legend>
-        {CHOICES.map(([one, name]) => (
-          <label key={one}>
-            <input
-              type="radio"
-              name="level"
-              checked={one === level}
-              onChange={() => updateRoute(route, { level: one })}
-            />
-            <span>{name}</span>
-          </label>
-        ))}
-      </fieldset>
+      <RadioGroup
+        legend="Level"
+        options={CHOICES}
+        value={level}
+        onChange={(one) => updateRoute(route, { level: one })}
+      />
       <label>
         <input
           type="checkbox"

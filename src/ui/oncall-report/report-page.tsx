@@ -9,6 +9,7 @@ import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CopyButton } from "../components/copy-button.tsx";
 import { download } from "../components/download.ts";
+import { RadioGroup } from "../components/form.tsx";
 import { formatTime } from "../components/format.ts";
 import type { Span } from "../components/last-night.ts";
 import { LevelIcon } from "../components/level-icon.tsx";
@@ -79,20 +80,12 @@ export function OnCallReportPage({ route }: { route: Route }) {
               title
             )}
           </h1>
-          <fieldset class="choice">
-            <legend>Time range</legend>
-            {ranges.map(([name, words]) => (
-              <label key={name}>
-                <input
-                  type="radio"
-                  name="past"
-                  checked={name === past}
-                  onChange={() => updateRoute(route, { past: name === "night" ? "" : name })}
-                />
-                <span>{words}</span>
-              </label>
-            ))}
-          </fieldset>
+          <RadioGroup
+            legend="Time range"
+            options={ranges}
+            value={past}
+            onChange={(name) => updateRoute(route, { past: name === "night" ? "" : name })}
+          />
           <div class="go">
             <CopyButton label="Copy as text" text={text} />
           </div>

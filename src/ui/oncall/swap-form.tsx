@@ -6,6 +6,7 @@ import { formatList } from "#api/notification-text.ts";
 import type { Person, Swap } from "#api/oncall.ts";
 import type { ApiError } from "../api/api.ts";
 import { useRestoreFocus } from "../components/focus.ts";
+import { FormError, RadioGroup } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
@@ -118,15 +119,12 @@ export function SwapForm(props: Props) {
         {bar.until < (calendar.days.at(-1) ?? 0) && `, until ${longTime(zone, bar.until)}`}.{" "}
         {bar.gap !== "" && escapeHidden(`${bar.gap}.`)}
       </p>
-      <fieldset class="choice">
-        <legend>Period</legend>
-        {[...parts.map(({ name }) => name), "custom"].map((name, i) => (
-          <label key={name}>
-            <input type="radio" name="part" checked={i === at} onChange={() => setAt(i)} />
-            <span>{name}</span>
-          </label>
-        ))}
-      </fieldset>
+      <RadioGroup
+        legend="Period"
+        options={[...parts.map(({ name }) => name), "custom"].map((name, i) => [i, name])}
+        value={at}
+        onChange={setAt}
+      />
       {isOther && (
         <span class="times">
           {(["from", "until"] as const).map((name) => (
@@ -157,11 +155,7 @@ export function SwapForm(props: Props) {
           <Name>{nameOf(people, bar.who)}</Name> to me
         </label>
       )}
-      {errorText !== "" && (
-        <p class="covers failure" role="alert">
-          Could not create the swap: {escapeHidden(errorText)}
-        </p>
-      )}
+      <FormError prefix="Could not create the swap" text={errorText} />
       <div class="go">
         {me !== undefined && !isMine && button(me.id, "Assign to me", true)}
         {me === undefined && <PersonPicker self={self} people={people} />}

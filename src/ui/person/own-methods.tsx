@@ -10,6 +10,7 @@ import {
 } from "#domain/contact-services.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
+import { InputField } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { FieldError } from "../oncall/forms/field-error.tsx";
 import { methodTitle } from "../oncall/method-labels.ts";
@@ -93,24 +94,21 @@ function OwnMethod(props: Props & { readonly at: number; readonly method: Contac
       ) : (
         <>
           <DelayField method={method} change={replace} />
-          <label class="address">
-            {service.label}
-            <input
-              class="field"
-              inputMode={service.kind === "twilio" ? "tel" : "email"}
-              autoCapitalize="off"
-              spellcheck={false}
-              required
-              placeholder={service.example}
-              value={String(method.options?.[service.option])}
-              onInput={({ currentTarget: { value } }) =>
-                replace({
-                  ...method,
-                  options: { ...method.options, ...addressOptions(service, value) },
-                })
-              }
-            />
-          </label>
+          <InputField
+            label={service.label}
+            class="address"
+            inputMode={service.kind === "twilio" ? "tel" : "email"}
+            autoCapitalize="off"
+            required
+            placeholder={service.example}
+            value={String(method.options?.[service.option])}
+            onChange={(value) =>
+              replace({
+                ...method,
+                options: { ...method.options, ...addressOptions(service, value) },
+              })
+            }
+          />
           {service.help && <small>{service.help}</small>}
           <LevelsField method={method} change={replace} />
         </>

@@ -7,6 +7,7 @@ import { usePolled } from "../api/polled.ts";
 import { useCanCreate, useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
+import { InputField } from "../components/form.tsx";
 import { durationMs } from "../components/format.ts";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -244,27 +245,20 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
       <NotificationTimeline ways={draft.ways} tests={tests.of} nextMs={useNextMs(data, id)} />
       <fieldset class="whole narrow" disabled={!canEdit} hidden={isSelfService}>
         <p class="person-summary">
-          <label>
-            Name{" "}
-            <input
-              class="field"
-              value={draft.name}
-              onInput={({ currentTarget: { value } }) => {
-                const follows = base === undefined && draft.id === idFor(draft.name);
-                change({ name: value, ...(follows ? { id: idFor(value) } : {}) });
-              }}
-            />
-          </label>
+          <InputField
+            label="Name"
+            value={draft.name}
+            onChange={(value) => {
+              const follows = base === undefined && draft.id === idFor(draft.name);
+              change({ name: value, ...(follows ? { id: idFor(value) } : {}) });
+            }}
+          />
           {base === undefined && (
-            <label>
-              ID{" "}
-              <input
-                class="field"
-                value={draft.id}
-                spellcheck={false}
-                onInput={({ currentTarget }) => change({ id: currentTarget.value.trim() })}
-              />
-            </label>
+            <InputField
+              label="ID"
+              value={draft.id}
+              onChange={(value) => change({ id: value.trim() })}
+            />
           )}
           {base === undefined && <TeamField team={team} onChange={setTeam} />}
           <ZoneField

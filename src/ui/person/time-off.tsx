@@ -1,5 +1,6 @@
 /** Edits a person's time off, and shows the shifts that it overlaps. */
 
+import { InputField } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
 import { type Days, daysText, isAwayIn } from "../oncall/time-off.ts";
@@ -30,25 +31,19 @@ export function TimeOff(props: Props) {
           return (
             <li key={at}>
               <span class="go">
-                <label>
-                  First day{" "}
-                  <input
-                    class="field"
-                    type="date"
-                    value={days.first}
-                    onInput={({ currentTarget }) => set({ first: currentTarget.value })}
-                  />
-                </label>
-                <label>
-                  Last day{" "}
-                  <input
-                    class="field"
-                    type="date"
-                    value={days.last}
-                    min={days.first}
-                    onInput={({ currentTarget }) => set({ last: currentTarget.value })}
-                  />
-                </label>
+                <InputField
+                  label="First day"
+                  type="date"
+                  value={days.first}
+                  onChange={(value) => set({ first: value })}
+                />
+                <InputField
+                  label="Last day"
+                  type="date"
+                  value={days.last}
+                  min={days.first}
+                  onChange={(value) => set({ last: value })}
+                />
               </span>
               <span class="pale">
                 {hit !== undefined &&

@@ -4,8 +4,9 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { FormButtons, FormError, InputField, RadioGroup, useSubmit } from "../components/form.tsx";
 import { durationMs } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import type { TaskName } from "./recording.ts";
@@ -65,21 +66,15 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
   const [length, setLength] = useState<string>(LENGTHS[1][0]);
   const [query, setQuery] = useState("");
   const [type, setType] = useState("stream");
-  const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLSelectElement>(null);
   useInitialFocus(() => first.current);
   const task = tasks.find(({ id }) => id === chosen);
   const { send, command } = buildRequest(task, { length, query, type });
   const isEmpty = task === undefined && query.trim() === "";
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await send();
-      onDone();
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-    }
-  };
+  const { errorText, submit } = useSubmit(async () => {
+    await send();
+    onDone();
+  });
   return (
     <form class="silence" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onCancel()}>
       <label class="why">
@@ -101,74 +96,38 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
       </label>
       {task === undefined ? (
         <>
-          <label class="why what-for">
-            Query
-            <input
-              class="field"
-              value={query}
-              placeholder="SELECT usage FROM telegraf.autogen.cpu WHERE time > now() - 1h"
-              spellcheck={false}
-              onInput={({ currentTarget }) => setQuery(currentTarget.value)}
-            />
-          </label>
+          <InputField
+            label="Query"
+            class="why what-for"
+            value={query}
+            placeholder="SELECT usage FROM telegraf.autogen.cpu WHERE time > now() - 1h"
+            onChange={setQuery}
+          />
           <RadioGroup
             legend="Rule type"
-            all={[["stream", "stream"] as const, ["batch", "batch"] as const]}
+            options={[["stream", "stream"] as const, ["batch", "batch"] as const]}
             value={type}
-            onChoose={setType}
+            onChange={setType}
           />
         </>
       ) : (
         <RadioGroup
           legend={task.type === "stream" ? "Duration" : "Time range (past)"}
-          all={LENGTHS}
+          options={LENGTHS}
           value={length}
-          onChoose={setLength}
+          onChange={setLength}
         />
       )}
       {task?.type === "stream" && (
         <p class="covers">The recording stops at the first point after this duration.</p>
       )}
-      {errorText !== "" && (
-        <p class="covers failure" role="alert">
-          Could not start the recording: {escapeHidden(errorText)}
-        </p>
-      )}
-      <div class="go">
-        <button type="submit" class="primary" disabled={isEmpty}>
-          Start recording
-        </button>
-        <button type="button" class="link" onClick={onCancel}>
-          Cancel
-        </button>
-        {!isEmpty && <code class="cli">{escapeHidden(command)}</code>}
-      </div>
+      <FormError prefix="Could not start the recording" text={errorText} />
+      <FormButtons
+        action="Start recording"
+        disabled={isEmpty}
+        onCancel={onCancel}
+        command={!isEmpty && command}
+      />
     </form>
-  );
-}
-
-interface RadioGroupProps {
-  readonly legend: string;
-  readonly all: readonly (readonly [value: string, name: string])[];
-  readonly value: string;
-  readonly onChoose: (value: string) => void;
-}
-
-function RadioGroup({ legend, all, value, onChoose }: RadioGroupProps) {
-  return (
-    <fieldset class="choice">
-      <legend>{legend}</legend>
-      {all.map(([one, name]) => (
-        <label key={one}>
-          <input
-            type="radio"
-            name={legend}
-            checked={one === value}
-            onChange={() => onChoose(one)}
-          />
-          <span>{name}</span>
-        </label>
-      ))}
-    </fieldset>
   );
 }

@@ -2,8 +2,9 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { FormButtons, useSubmit } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import type { Recording, TaskName } from "./recording.ts";
 
@@ -20,20 +21,14 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
   const own = fitting.find(({ id }) => id === recording.task) ?? fitting[0];
   const [task, setTask] = useState(own?.id ?? "");
   const [isOld, setOld] = useState(false);
-  const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLSelectElement>(null);
   useInitialFocus(() => first.current);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await call("POST /replays", {
-        body: { recording: recording.id, task, "recording-time": isOld },
-      });
-      onDone();
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-    }
-  };
+  const { errorText, submit } = useSubmit(async () => {
+    await call("POST /replays", {
+      body: { recording: recording.id, task, "recording-time": isOld },
+    });
+    onDone();
+  });
   const command = `kapacitor replay -recording ${shellWord(recording.id)} -task ${shellWord(task)}`;
   return (
     <form class="silence" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onCancel()}>
@@ -72,17 +67,12 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
           </>
         )}
       </p>
-      <div class="go">
-        <button type="submit" class="primary" disabled={task === ""}>
-          Start replay
-        </button>
-        <button type="button" class="link" onClick={onCancel}>
-          Cancel
-        </button>
-        {task !== "" && (
-          <code class="cli">{escapeHidden(isOld ? `${command} -rec-time` : command)}</code>
-        )}
-      </div>
+      <FormButtons
+        action="Start replay"
+        disabled={task === ""}
+        onCancel={onCancel}
+        command={task !== "" && (isOld ? `${command} -rec-time` : command)}
+      />
     </form>
   );
 }

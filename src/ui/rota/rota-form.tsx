@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Person, Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
+import { InputField } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
 import { nameOf } from "../oncall/schedule.ts";
@@ -60,16 +61,15 @@ export function RotaFields(props: Props) {
           </label>
         )}
         {(["from", "until"] as const).map((key) => (
-          <label key={key} class="rota-date">
-            {key === "from" ? "Applies from" : "Applies until"}{" "}
-            <input
-              class="field"
-              placeholder="YYYY-MM-DD"
-              size={14}
-              value={draft[key]}
-              onInput={({ currentTarget }) => change({ [key]: currentTarget.value })}
-            />
-          </label>
+          <InputField
+            key={key}
+            label={key === "from" ? "Applies from" : "Applies until"}
+            class="rota-date"
+            placeholder="YYYY-MM-DD"
+            size={14}
+            value={draft[key]}
+            onChange={(value) => change({ [key]: value })}
+          />
         ))}
         <label>
           Holidays{" "}
@@ -242,16 +242,13 @@ function ShiftFields({ draft, change, rotas, validationError }: Props) {
           </select>
         </label>
       )}
-      <label>
-        Handoff time{" "}
-        <input
-          class="field"
-          type="time"
-          value={draft.time}
-          required
-          onInput={({ currentTarget: { value } }) => value !== "" && change({ time: value })}
-        />
-      </label>
+      <InputField
+        label="Handoff time"
+        type="time"
+        value={draft.time}
+        required
+        onChange={(value) => value !== "" && change({ time: value })}
+      />
       <ZoneField
         zone={draft.zone}
         near={rotas.map(({ zone }) => zone)}

@@ -7,6 +7,7 @@ import { clearResponseCache, usePolled } from "../api/polled.ts";
 import { useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
+import { InputField } from "../components/form.tsx";
 import { Command } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
@@ -140,16 +141,13 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
         {id === "" ? (
           <>
             <h1>New rota</h1>
-            <label class="id-field">
-              ID{" "}
-              <input
-                class="field"
-                value={draft.id}
-                placeholder="storage"
-                spellcheck={false}
-                onInput={({ currentTarget }) => change({ id: currentTarget.value.trim() })}
-              />
-            </label>
+            <InputField
+              label="ID"
+              class="id-field"
+              value={draft.id}
+              placeholder="storage"
+              onChange={(value) => change({ id: value.trim() })}
+            />
             <TeamField team={team} onChange={setTeam} />
           </>
         ) : (

@@ -1,5 +1,7 @@
 /** The labelled inputs of the route and receiver forms. */
 
+import { InputField } from "../components/form.tsx";
+
 interface Props<T> {
   readonly label: string;
   readonly value: T;
@@ -13,22 +15,11 @@ interface TextProps extends Props<string> {
   readonly isWide?: boolean;
 }
 
-export function TextField({ label, onChange, isSecret, isWide, ...rest }: TextProps) {
-  const secrecy: object = isSecret
+export function TextField({ isSecret, isWide, ...rest }: TextProps) {
+  const secrecy = isSecret
     ? { type: "password", autoComplete: "new-password" }
     : { autoComplete: "off" };
-  return (
-    <label class={isWide ? "wide" : ""}>
-      {label}
-      <input
-        class="field"
-        spellcheck={false}
-        {...rest}
-        {...secrecy}
-        onInput={({ currentTarget }) => onChange(currentTarget.value)}
-      />
-    </label>
-  );
+  return <InputField class={isWide ? "wide" : ""} {...rest} {...secrecy} />;
 }
 
 type Option = string | readonly [value: string, text: string];

@@ -8,6 +8,7 @@ import { oneOf } from "#matchers/by-id.ts";
 import { asLabelMatcher, isSameMatcher } from "#matchers/matcher.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import type { Alert } from "../alerts/alert.ts";
+import { RadioGroup } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -86,40 +87,23 @@ export function AlertSilence({ alert, incident, chosen, choose, ...rest }: Props
       isOfAlert
     >
       {isSingle && (
-        <fieldset class="choice">
-          <legend>Mute</legend>
-          {extents.map((one) => (
-            <label key={one.label}>
-              <input
-                type="radio"
-                name="extent"
-                checked={one === extent}
-                onChange={() => choose(one.names)}
-              />
-              <span>{one.label}</span>
-            </label>
-          ))}
-        </fieldset>
+        <RadioGroup
+          legend="Mute"
+          options={extents.map((one) => [one, one.label])}
+          value={extent}
+          onChange={({ names }) => choose(names)}
+        />
       )}
       {spansRules && (
-        <fieldset class="choice">
-          <legend>Mute</legend>
-          {[true, false].map((isLimited) => (
-            <label key={String(isLimited)}>
-              <input
-                type="radio"
-                name="rules"
-                checked={isLimited === isOfRules}
-                onChange={() => setOfRules(isLimited)}
-              />
-              <span>
-                {isLimited
-                  ? `only ${rules.length > 1 ? "these rules" : "this rule"}`
-                  : "every rule of this group"}
-              </span>
-            </label>
-          ))}
-        </fieldset>
+        <RadioGroup
+          legend="Mute"
+          options={[
+            [true, rules.length > 1 ? "only these rules" : "only this rule"],
+            [false, "every rule of this group"],
+          ]}
+          value={isOfRules}
+          onChange={setOfRules}
+        />
       )}
       <details class="covers matcher-choices">
         <summary>Matchers</summary>

@@ -6,8 +6,8 @@
 import { useRef, useState } from "preact/hooks";
 import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { FormButtons, FormError } from "../components/form.tsx";
 import { formatFutureTime } from "../components/format.ts";
-import { escapeHidden } from "../components/name.tsx";
 import { type Batch, expireBatch, newBatchName } from "./batches.ts";
 import { LENGTHS, type Length } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
@@ -63,19 +63,12 @@ export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
       <Lengths legend="Extend by" begin={ends} chosen={length} choose={setLength} />
-      {errorText !== "" && (
-        <p class="covers failure" role="alert">
-          Could not extend the silence: {escapeHidden(errorText)}
-        </p>
-      )}
-      <div class="go">
-        <button type="submit" class="primary" disabled={isSending || end <= Date.now()}>
-          Silence until {formatFutureTime(end)}
-        </button>
-        <button type="button" class="link" onClick={onCancel}>
-          Cancel
-        </button>
-      </div>
+      <FormError prefix="Could not extend the silence" text={errorText} />
+      <FormButtons
+        action={`Silence until ${formatFutureTime(end)}`}
+        disabled={isSending || end <= Date.now()}
+        onCancel={onCancel}
+      />
     </form>
   );
 }

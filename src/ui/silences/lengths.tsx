@@ -1,5 +1,6 @@
 /** Selects the duration of a silence: a preset, or a custom end time. */
 
+import { RadioGroup } from "../components/form.tsx";
 import { formatTimeField } from "../components/format.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { endingAt, LENGTHS, type Length } from "./draft.ts";
@@ -16,29 +17,12 @@ export function Lengths({ legend, begin, chosen, choose }: Props) {
   const isOther = !LENGTHS.includes(chosen);
   return (
     <>
-      <fieldset class="choice">
-        <legend>{legend}</legend>
-        {LENGTHS.map((one) => (
-          <label key={one.name}>
-            <input
-              type="radio"
-              name="length"
-              checked={one === chosen}
-              onChange={() => choose(one)}
-            />
-            <span>{one.name}</span>
-          </label>
-        ))}
-        <label>
-          <input
-            type="radio"
-            name="length"
-            checked={isOther}
-            onChange={() => choose(endingAt(chosen.end(begin)))}
-          />
-          <span>custom</span>
-        </label>
-      </fieldset>
+      <RadioGroup
+        legend={legend}
+        options={[...LENGTHS, undefined].map((one) => [one, one?.name ?? "custom"])}
+        value={isOther ? undefined : chosen}
+        onChange={(one) => choose(one ?? endingAt(chosen.end(begin)))}
+      />
       {isOther && (
         <label class="why by">
           End

@@ -7,6 +7,7 @@ import { matcherWarnings } from "#matchers/misspellings.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { call } from "../api/api.ts";
 import { useDebounced } from "../api/debounced.ts";
+import { InputField, RadioGroup } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { Permitted } from "../components/permitted.tsx";
 import { parseMatchers } from "./matchers.ts";
@@ -50,38 +51,30 @@ export function ManualSilenceForm({ plan, proposed, close, refresh }: Props) {
   };
   const what = (
     <>
-      <label class="why what-for">
-        Matchers
-        <input
-          class="field"
-          value={text}
-          placeholder="host=~db.* severity!=critical"
-          spellcheck={false}
-          autoComplete="off"
-          aria-describedby="matchers-problem"
-          onInput={({ currentTarget }) => setText(currentTarget.value)}
-        />
-      </label>
+      <InputField
+        label="Matchers"
+        class="why what-for"
+        value={text}
+        placeholder="host=~db.* severity!=critical"
+        autoComplete="off"
+        aria-describedby="matchers-problem"
+        onChange={setText}
+      />
       <p id="matchers-problem" class="failure covers" hidden={problem === ""}>
         {problem}
       </p>
       <MutedList preview={known} />
       {plan === undefined && (
         <Permitted to="api">
-          <fieldset class="choice">
-            <legend>Repeat</legend>
-            {[false, true].map((weekly) => (
-              <label key={String(weekly)}>
-                <input
-                  type="radio"
-                  name="often"
-                  checked={isWeekly === weekly}
-                  onChange={() => setWeekly(weekly)}
-                />
-                <span>{weekly ? "weekly" : "never"}</span>
-              </label>
-            ))}
-          </fieldset>
+          <RadioGroup
+            legend="Repeat"
+            options={[
+              [false, "never"],
+              [true, "weekly"],
+            ]}
+            value={isWeekly}
+            onChange={setWeekly}
+          />
         </Permitted>
       )}
     </>

@@ -1,5 +1,7 @@
 /** The comment and author fields of a silence or maintenance window. */
 
+import { InputField } from "../components/form.tsx";
+
 interface Props {
   readonly comment: string;
   readonly setComment: (text: string) => void;
@@ -23,16 +25,14 @@ export function ReasonFields({ comment, setComment, example, user, typed, setTyp
         />
       </label>
       {user === "" && (
-        <label class="why by">
-          Author
-          <input
-            class="field"
-            value={typed}
-            placeholder="your name"
-            autoComplete="username"
-            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label="Author"
+          class="why by"
+          value={typed}
+          placeholder="your name"
+          autoComplete="username"
+          onChange={setTyped}
+        />
       )}
     </>
   );

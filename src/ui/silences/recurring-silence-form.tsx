@@ -5,9 +5,10 @@ import { useRef, useState } from "preact/hooks";
 import type { Matcher, RecurringSilence } from "#api/silences.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { FormButtons, InputField, useSubmit } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { ReasonFields } from "./reason-fields.tsx";
 import { DAYS, hoursText, readWeekHours } from "./week-hours.ts";
@@ -33,24 +34,18 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
   const user = useUserName();
   const { name, remember } = useOwnName();
   const [typed, setTyped] = useState(plan?.author ?? name);
-  const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
   useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field"));
   const zone = plan?.zone ?? ownZone();
   const author = user || typed.trim() || "browser";
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await call("PUT /silences/plans/:id", {
-        params: { id },
-        body: { matchers, zone, hours, author, comment },
-      });
-      if (user === "") remember(typed);
-      onDone();
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-    }
-  };
+  const { errorText, submit } = useSubmit(async () => {
+    await call("PUT /silences/plans/:id", {
+      params: { id },
+      body: { matchers, zone, hours, author, comment },
+    });
+    if (user === "") remember(typed);
+    onDone();
+  });
   const missingInput =
     matchers.length === 0
       ? "Add at least one matcher."
@@ -70,16 +65,13 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
     >
       {children}
       {plan === undefined && (
-        <label class="why by">
-          Name
-          <input
-            class="field"
-            value={windowName}
-            placeholder="backups"
-            spellcheck={false}
-            onInput={({ currentTarget }) => setWindowName(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label="Name"
+          class="why by"
+          value={windowName}
+          placeholder="backups"
+          onChange={setWindowName}
+        />
       )}
       <HoursField {...{ hours, setHours, zone }} />
       <ReasonFields {...{ comment, setComment, user, typed, setTyped }} example="Weekly backup" />
@@ -93,17 +85,12 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
           </span>
         )}
       </p>
-      <div class="go">
-        <button type="submit" class="primary" disabled={missingInput !== ""}>
-          {plan === undefined ? "Create maintenance window" : "Save"}
-        </button>
-        <button type="button" class="link" onClick={onCancel}>
-          Cancel
-        </button>
-        {missingInput === "" && (
-          <code class="cli">{escapeHidden(words.map(shellWord).join(" "))}</code>
-        )}
-      </div>
+      <FormButtons
+        action={plan === undefined ? "Create maintenance window" : "Save"}
+        disabled={missingInput !== ""}
+        onCancel={onCancel}
+        command={missingInput === "" && words.map(shellWord).join(" ")}
+      />
     </form>
   );
 }
@@ -137,16 +124,14 @@ function HoursField({ hours, setHours, zone }: HoursProps) {
     setHours(hoursText(next));
   };
   const time = (which: "from" | "until", value: string) => (
-    <label class="why time">
-      {which === "from" ? "Start" : "End"}
-      <input
-        class="field"
-        type="time"
-        required
-        value={value === "24:00" ? "00:00" : value}
-        onInput={({ currentTarget }) => change({ [which]: currentTarget.value })}
-      />
-    </label>
+    <InputField
+      label={which === "from" ? "Start" : "End"}
+      class="why time"
+      type="time"
+      required
+      value={value === "24:00" ? "00:00" : value}
+      onChange={(value) => change({ [which]: value })}
+    />
   );
   return (
     <>

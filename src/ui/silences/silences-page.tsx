@@ -3,12 +3,13 @@
 import { useEffect, useState } from "preact/hooks";
 import type { RecurringSilence, Silence } from "#api/silences.ts";
 import { isForTeam } from "#domain/teams.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CliHint } from "../components/cli-hint.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { formatDuration, pluralize } from "../components/format.ts";
-import { StatusIcon, Time } from "../components/level-icon.tsx";
+import { Time } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
@@ -56,7 +57,7 @@ export function SilencesPage({ route }: { route: Route }) {
   const polled = usePolled("silences", load, EVERY_MS);
   const { data, at, refresh } = polled;
   const [isCreating, setCreating] = useState(proposed !== null);
-  const [errorText, setErrorText] = useState("");
+  const { errorText, runAction } = useActionRunner(refresh);
   useEffect(() => {
     setTitle("Silences");
   }, []);
@@ -65,15 +66,8 @@ export function SilencesPage({ route }: { route: Route }) {
   const isListed = ({ matchers }: RecurringSilence | Silence): boolean =>
     team === "" || isForTeam(matchers, team);
   const [silences, plans] = [data.silences.filter(isListed), data.plans.filter(isListed)];
-  const end = async (id: string): Promise<void> => {
-    try {
-      await expireBatch(id);
-      setErrorText("");
-    } catch (error) {
-      setErrorText(`Could not expire the silence: ${(error as ApiError).message}`);
-    }
-    refresh();
-  };
+  const end = (id: string): Promise<void> =>
+    runAction("Could not expire the silence", () => expireBatch(id));
   return (
     <section class="now">
       <StaleWarning polled={polled} />
@@ -88,12 +82,7 @@ export function SilencesPage({ route }: { route: Route }) {
           </Permitted>
         )}
       </div>
-      {errorText !== "" && (
-        <p class="error-message" role="alert">
-          <StatusIcon name="failure" />
-          {errorText}
-        </p>
-      )}
+      <ErrorMessage text={errorText} />
       {isCreating && (
         <Permitted to="respond">
           <ManualSilenceForm

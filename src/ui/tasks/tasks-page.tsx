@@ -4,6 +4,7 @@ import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { usePolled } from "../api/polled.ts";
 import { CliHint } from "../components/cli-hint.tsx";
+import { InputField } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
@@ -83,16 +84,13 @@ export function TasksPage({ route }: { route: Route }) {
         </>
       ) : (
         <>
-          <label class="search">
-            <span class="unseen">Search rules</span>
-            <input
-              class="field"
-              value={filter}
-              placeholder="Search rules"
-              spellcheck={false}
-              onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
-            />
-          </label>
+          <InputField
+            label={<span class="unseen">Search rules</span>}
+            class="search"
+            value={filter}
+            placeholder="Search rules"
+            onChange={(value) => updateRoute(route, { q: value })}
+          />
           <TaskPages
             key={`failed ${team} ${pattern}`}
             query={{ ...query, failed: true }}

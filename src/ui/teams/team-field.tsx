@@ -2,6 +2,7 @@
 
 import { useId, useState } from "preact/hooks";
 import { useCanEdit, useOwnTeams } from "../api/user.ts";
+import { InputField } from "../components/form.tsx";
 import { useTeams } from "./team-filter.tsx";
 
 /** A user who is limited to teams starts with the first of them. */
@@ -15,18 +16,15 @@ export function TeamField({ team, onChange }: { team: string; onChange: (team: s
   const [all, own, canEditAll, list] = [useTeams(), useOwnTeams(), useCanEdit(), useId()];
   return (
     <>
-      <label class="team-field">
-        <span>Team</span>{" "}
-        <input
-          class="field"
-          value={team}
-          list={list}
-          required={!canEditAll}
-          placeholder={canEditAll ? "none" : ""}
-          spellcheck={false}
-          onInput={({ currentTarget }) => onChange(currentTarget.value.trim())}
-        />
-      </label>
+      <InputField
+        label={<span>Team</span>}
+        class="team-field"
+        value={team}
+        list={list}
+        required={!canEditAll}
+        placeholder={canEditAll ? "none" : ""}
+        onChange={(value) => onChange(value.trim())}
+      />
       <datalist id={list}>
         {(canEditAll ? all : own).map((one) => (
           <option key={one} value={one} />

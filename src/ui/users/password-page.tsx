@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { changePassword } from "../api/api.ts";
 import { useUserName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { InputField } from "../components/form.tsx";
 import { setTitle } from "../components/title.ts";
 
 const FIELDS = [
@@ -40,17 +41,15 @@ export function PasswordPage() {
     >
       <h1>Change password</h1>
       {FIELDS.map(([key, label, autoComplete]) => (
-        <label key={key}>
-          {label}
-          <input
-            class="field"
-            type="password"
-            required
-            autoComplete={autoComplete}
-            value={typed[key]}
-            onInput={({ currentTarget }) => setTyped({ ...typed, [key]: currentTarget.value })}
-          />
-        </label>
+        <InputField
+          key={key}
+          label={label}
+          type="password"
+          required
+          autoComplete={autoComplete}
+          value={typed[key]}
+          onChange={(value) => setTyped({ ...typed, [key]: value })}
+        />
       ))}
       <ErrorMessage text={errorText} />
       <p class="go">

@@ -3,9 +3,9 @@
 import { useRef, useState } from "preact/hooks";
 import type { User } from "#api/users.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { escapeHidden } from "../components/name.tsx";
+import { FormButtons, FormError, InputField, useSubmit } from "../components/form.tsx";
 import { type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
 
 interface Props {
@@ -20,23 +20,17 @@ export function UserForm({ user, onDone, onCancel }: Props) {
   const [name, setName] = useState(user?.name ?? "");
   const [password, setPassword] = useState("");
   const [draft, setDraft] = useState(() => draftOf(user));
-  const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
   useInitialFocus(() => form.current?.querySelector("input"));
   const type = draft.isAdmin ? "admin" : "normal";
   const permissions = permissionsOf(draft);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
+  const { errorText, submit } = useSubmit(async () => {
     // An empty field keeps the current password.
     const body = { type, permissions, ...(password === "" ? {} : { password }) } as const;
-    try {
-      if (user === undefined) await call("POST /users", { body: { name, ...body } });
-      else await call("PATCH /users/:name", { params: { name: user.name }, body });
-      onDone();
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-    }
-  };
+    if (user === undefined) await call("POST /users", { body: { name, ...body } });
+    else await call("PATCH /users/:name", { params: { name: user.name }, body });
+    onDone();
+  });
   const verb = user === undefined ? "add" : "grant";
   const rights = draft.isAdmin ? "-admin" : `-admin=false -permissions ${permissions.join(",")}`;
   const isEmpty = name.trim() === "" || (user === undefined && password === "");
@@ -48,47 +42,31 @@ export function UserForm({ user, onDone, onCancel }: Props) {
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
       {user === undefined && (
-        <label class="why by">
-          Username
-          <input
-            class="field"
-            value={name}
-            autoComplete="off"
-            spellcheck={false}
-            onInput={({ currentTarget }) => setName(currentTarget.value)}
-          />
-        </label>
-      )}
-      <label class="why by">
-        {user === undefined ? "Password" : "New password"}
-        <input
-          class="field"
-          type="password"
-          value={password}
-          placeholder={user === undefined ? "" : "unchanged"}
-          autoComplete="new-password"
-          onInput={({ currentTarget }) => setPassword(currentTarget.value)}
+        <InputField
+          label="Username"
+          class="why by"
+          value={name}
+          autoComplete="off"
+          onChange={setName}
         />
-      </label>
-      <PermissionFields {...{ draft, setDraft }} />
-      {errorText !== "" && (
-        <p class="covers failure" role="alert">
-          Could not save the user: {escapeHidden(errorText)}
-        </p>
       )}
-      <div class="go">
-        <button type="submit" class="primary" disabled={isEmpty}>
-          {user === undefined ? "Create user" : "Save"}
-        </button>
-        <button type="button" class="link" onClick={onCancel}>
-          Cancel
-        </button>
-        {name.trim() !== "" && (
-          <code class="cli">
-            {escapeHidden(`kapacitor user ${verb} ${shellWord(name)} ${rights}`)}
-          </code>
-        )}
-      </div>
+      <InputField
+        label={user === undefined ? "Password" : "New password"}
+        class="why by"
+        type="password"
+        value={password}
+        placeholder={user === undefined ? "" : "unchanged"}
+        autoComplete="new-password"
+        onChange={setPassword}
+      />
+      <PermissionFields {...{ draft, setDraft }} />
+      <FormError prefix="Could not save the user" text={errorText} />
+      <FormButtons
+        action={user === undefined ? "Create user" : "Save"}
+        disabled={isEmpty}
+        onCancel={onCancel}
+        command={name.trim() !== "" && `kapacitor user ${verb} ${shellWord(name)} ${rights}`}
+      />
     </form>
   );
 }
@@ -125,28 +103,22 @@ export function PermissionFields({ draft, setDraft, offersAdmin = true }: Permis
           ))}
       </fieldset>
       {!draft.isAdmin && !draft.parts.includes("api") && (
-        <label class="why">
-          Can edit for teams
-          <input
-            class="field"
-            value={draft.teams}
-            placeholder="storage, web"
-            spellcheck={false}
-            onInput={({ currentTarget }) => setDraft({ ...draft, teams: currentTarget.value })}
-          />
-        </label>
+        <InputField
+          label="Can edit for teams"
+          class="why"
+          value={draft.teams}
+          placeholder="storage, web"
+          onChange={(value) => setDraft({ ...draft, teams: value })}
+        />
       )}
       {!draft.isAdmin && !draft.parts.includes("write_points") && (
-        <label class="why">
-          Writable databases
-          <input
-            class="field"
-            value={draft.databases}
-            placeholder="telegraf, sensors"
-            spellcheck={false}
-            onInput={({ currentTarget }) => setDraft({ ...draft, databases: currentTarget.value })}
-          />
-        </label>
+        <InputField
+          label="Writable databases"
+          class="why"
+          value={draft.databases}
+          placeholder="telegraf, sensors"
+          onChange={(value) => setDraft({ ...draft, databases: value })}
+        />
       )}
     </>
   );

@@ -4,6 +4,7 @@ import type { RefObject } from "preact";
 import { TEAM_LABEL, teamNameError, teamTerm } from "#domain/teams.ts";
 import { splitTerms } from "#matchers/syntax.ts";
 import { FilterHint } from "../../components/filter-hint.tsx";
+import { RadioGroup } from "../../components/form.tsx";
 import { useShowsTopics } from "../../layout/topic-usage.ts";
 import { TeamSelect } from "../../teams/team-filter.tsx";
 import type { Alert } from "../alert.ts";
@@ -46,19 +47,14 @@ export function FilterBar({ filter, by, firing, all, found, hasCounts, field, ch
         />
         <AlertTeams {...{ filter, all, change }} />
       </div>
-      <fieldset class="choice">
-        <legend>Group by</legend>
-        {[...new Set([...names, by])].map((name) => (
-          <label key={name}>
-            <input
-              type="radio"
-              name="by"
-              checked={by === name}
-              onChange={() => change({ by: name })}
-            />
-            <span>{LABELS.get(name) ?? name}</span>
-          </label>
-        ))}
+      <RadioGroup
+        legend="Group by"
+        options={[...new Set([...names, by])].map(
+          (name) => [name, LABELS.get(name) ?? name] as const,
+        )}
+        value={by}
+        onChange={(name) => change({ by: name })}
+      >
         <select
           class="field"
           aria-label="Group by another label"
@@ -70,7 +66,7 @@ export function FilterBar({ filter, by, firing, all, found, hasCounts, field, ch
             <option key={name}>{name}</option>
           ))}
         </select>
-      </fieldset>
+      </RadioGroup>
       <select
         class="field group-by"
         aria-label="Group alerts by"

@@ -1,0 +1,99 @@
+/** The inputs, error line and buttons that forms share. */
+
+import type { ComponentChildren, Ref } from "preact";
+import { useId, useState } from "preact/hooks";
+import type { ApiError } from "../api/api.ts";
+import { escapeHidden } from "./name.tsx";
+
+interface InputFieldProps {
+  readonly label: ComponentChildren;
+  /** The class of the label. */
+  readonly class?: string;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly inputRef?: Ref<HTMLInputElement>;
+  /** Other attributes of the input, such as `placeholder`. */
+  readonly [attribute: string]: unknown;
+}
+
+/** A labelled input for anything but prose, so its spelling is not checked. */
+export function InputField({ label, class: look, onChange, inputRef, ...rest }: InputFieldProps) {
+  return (
+    <label class={look}>
+      {label}{" "}
+      <input
+        class="field"
+        spellcheck={false}
+        ref={inputRef ?? null}
+        {...rest}
+        onInput={({ currentTarget }) => onChange(currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+interface RadioGroupProps<T> {
+  readonly legend: string;
+  readonly options: readonly (readonly [value: T, text: string, ...unknown[]])[];
+  readonly value: T | undefined;
+  readonly onChange: (value: T) => void;
+  /** Shown after the options. */
+  readonly children?: ComponentChildren;
+}
+
+export function RadioGroup<T>({ legend, options, value, onChange, children }: RadioGroupProps<T>) {
+  const name = useId();
+  return (
+    <fieldset class="choice">
+      <legend>{legend}</legend>
+      {options.map(([one, text]) => (
+        <label key={text}>
+          <input type="radio" name={name} checked={one === value} onChange={() => onChange(one)} />
+          <span>{text}</span>
+        </label>
+      ))}
+      {children}
+    </fieldset>
+  );
+}
+
+/** Returns a form's submit handler, and the error of the last attempt that failed. */
+export function useSubmit(send: () => Promise<void>) {
+  const [errorText, setErrorText] = useState("");
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    send().catch(({ message }: ApiError) => setErrorText(message));
+  };
+  return { errorText, submit };
+}
+
+export function FormError({ prefix, text }: { prefix: string; text: string }) {
+  if (text === "") return null;
+  return (
+    <p class="covers failure" role="alert">
+      {prefix}: {escapeHidden(text)}
+    </p>
+  );
+}
+
+interface FormButtonsProps {
+  readonly action: string;
+  readonly disabled: boolean;
+  readonly onCancel: () => void;
+  /** The command that does the same as the form. */
+  readonly command?: string | false;
+}
+
+export function FormButtons({ action, disabled, onCancel, command }: FormButtonsProps) {
+  return (
+    <div class="go">
+      <button type="submit" class="primary" disabled={disabled}>
+        {action}
+      </button>
+      <button type="button" class="link" onClick={onCancel}>
+        Cancel
+      </button>
+      {command && <code class="cli">{escapeHidden(command)}</code>}
+    </div>
+  );
+}
