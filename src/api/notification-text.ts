@@ -1,5 +1,6 @@
 /** Turns `AlertNotifications` into sentences, for the web UI, the phone page and the CLI. */
 
+import { formatList } from "#lib/formats/readable.ts";
 import type { AlertNotifications, NotificationState, RecipientStatus } from "./notifications.ts";
 
 /** Formats the times of an answer with their preposition, such as "9 min ago" and "in 6 min". */
@@ -54,12 +55,6 @@ const statement = (tone: Tone, text: string, detail = ""): Statement => ({ tone,
 const distinct = (all: readonly string[]): readonly string[] => [...new Set(all)];
 const namesOf = (all: readonly { name: string }[]) => distinct(all.map(({ name }) => name));
 const recipientsOf = (answers: Answers) => answers.flatMap(({ recipients }) => recipients);
-
-/** "Anna", "Anna and Ben", "Anna, Ben and Chris". */
-export function formatList(names: readonly string[]): string {
-  const last = names.at(-1) ?? "";
-  return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
-}
 
 function shortList(names: readonly string[]): string {
   return formatList(

@@ -18,6 +18,7 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
+import { errorCode } from "#lib/errors.ts";
 import { encodeUserText, readWithForm, TextError } from "#lib/formats/user-text.ts";
 import { EXIT_FAILED } from "./exit-codes.ts";
 import { programFile } from "./process/program-file.ts";
@@ -162,7 +163,7 @@ async function page(text: string): Promise<void> {
  * silently.
  */
 function exitOnWriteError(stream: "stdout" | "stderr", error: Error): never {
-  const code = "code" in error ? String(error.code) : "";
+  const code = errorCode(error);
   if (code === "EPIPE") process.exit(EXIT_BROKEN_PIPE);
   if (stream === "stdout") {
     process.stderr.write(`Error: write <stdout>: ${REASONS[code] ?? error.message}\n`);
@@ -176,7 +177,7 @@ export function fileCall<T>(path: string, call: () => T): T {
     return call();
   } catch (error) {
     if (error instanceof FileError) throw error;
-    const code = error instanceof Error && "code" in error ? String(error.code) : "";
+    const code = errorCode(error);
     throw new FileError(`open ${path}: ${REASONS[code] ?? code}`, { cause: error });
   }
 }

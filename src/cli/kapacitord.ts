@@ -8,7 +8,7 @@ import { INSTANCES_MAX } from "#config/limits.ts";
 import { type LoadedConfig, type LoadOptions, loadConfig } from "#config/load.ts";
 import { printConfig } from "#config/print.ts";
 import { instanceNumber } from "#config/sections/instance.ts";
-import { errorMessage, isDiskFull } from "#lib/errors.ts";
+import { errorCode, errorMessage, isDiskFull } from "#lib/errors.ts";
 import type { Parsed } from "./arguments/definitions.ts";
 import { didYouMean, parse } from "./arguments/flags.ts";
 import { HelpRequested, UsageError } from "./errors.ts";
@@ -57,7 +57,7 @@ function writeAll(file: number, text: string): void {
     try {
       at += writeSync(file, bytes, at);
     } catch (error) {
-      const code = error instanceof Error && "code" in error ? error.code : "";
+      const code = errorCode(error);
       if (code !== "EAGAIN") return;
     }
   }

@@ -8,6 +8,7 @@
 import type { MqttClient as Connection, IClientOptions } from "mqtt";
 import { abortable } from "#lib/abortable.ts";
 import type { Clock } from "#lib/clock.ts";
+import { percentDecode } from "#lib/http/percent-decode.ts";
 import {
   networkErrorText,
   numberOf,
@@ -151,8 +152,8 @@ export async function brokerOptions(settings: MqttSettings): Promise<IClientOpti
   }
   const { protocol } = scheme;
   const isSecure = protocol === "mqtts" || protocol === "wss";
-  const user = username === "" ? decoded(parsed.username) : username;
-  const pass = username === "" ? decoded(parsed.password) : password;
+  const user = username === "" ? percentDecode(parsed.username) : username;
+  const pass = username === "" ? percentDecode(parsed.password) : password;
   return {
     protocol,
     host: parsed.hostname.replace(/^\[(.*)\]$/, "$1"),
@@ -170,15 +171,6 @@ export async function brokerOptions(settings: MqttSettings): Promise<IClientOpti
     resubscribe: false,
     timerVariant: "native",
   };
-}
-
-/** Percent-decodes a URL component, or returns it unchanged if its escapes are invalid. */
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 function awaitConnack(connection: Connection): Promise<void> {

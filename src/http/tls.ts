@@ -10,7 +10,7 @@ import { readFileSync } from "node:fs";
 import type { SecureContextOptions, SecureVersion } from "node:tls";
 import { ConfigError } from "#config/config-error.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 
 /** For `Bun.serve({ tls })`. Versions are TLS wire numbers: the runtime takes them, its types do not name them. */
 export interface ServerTls {
@@ -112,7 +112,7 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 function reasonOf(error: unknown): string {
-  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  const code = errorCode(error);
   return REASONS[code] ?? errorMessage(error);
 }
 

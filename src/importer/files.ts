@@ -22,7 +22,7 @@ export function fileText(providerTitle: string, settings: JsonRecord, sources: S
   const header = `# Imported from ${providerTitle}. Once you edit this file, imports keep it.`;
   const pairs = sources.map(([key, id]) => `${id}=${fingerprintOf(key)}`).toSorted();
   const source = pairs.length === 0 ? "" : ` Source: ${pairs.join(" ")}.`;
-  return `${header}${source} Checksum: ${checksumOf(text)}\n${text}`;
+  return `${header}${source} Checksum: ${fingerprintOf(text)}\n${text}`;
 }
 
 /** Returns the IDs by fingerprint. `place` is the items' folder, or the one file that has them all. */
@@ -41,17 +41,13 @@ const HEADER = /^# Imported from .* Checksum: (\w+)\n/;
 
 export function isUnedited(text: string): boolean {
   const [header = "", checksum] = HEADER.exec(text) ?? [];
-  return checksum === checksumOf(text.slice(header.length));
+  return checksum === fingerprintOf(text.slice(header.length));
 }
 
 /** True if the import that wrote the file had other settings, whatever was edited since. */
 export function isOutdated(text: string, settings: JsonRecord): boolean {
   const checksum = HEADER.exec(text)?.[1];
-  return checksum !== undefined && checksum !== checksumOf(settingsText(settings, readOncall));
-}
-
-function checksumOf(text: string): string {
-  return Bun.SHA256.hash(text, "hex").slice(0, 8);
+  return checksum !== undefined && checksum !== fingerprintOf(settingsText(settings, readOncall));
 }
 
 /** `apply` reads a definition from a file with any of these extensions. */

@@ -5,8 +5,9 @@
  * This implements the rule "Tell the truth" of `docs/paging.md`.
  */
 
-import { formatList, hasFailed } from "#api/notification-text.ts";
+import { hasFailed } from "#api/notification-text.ts";
 import type { AlertNotifications, NotificationState, RecipientStatus } from "#api/notifications.ts";
+import { formatList } from "#lib/formats/readable.ts";
 
 export interface ExplainedAlert {
   /** Absent if the alert has never fired. */

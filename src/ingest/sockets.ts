@@ -3,7 +3,7 @@
 import type { Socket } from "node:dgram";
 import { isIP } from "node:net";
 import { binding } from "#lib/bind-error.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import { splitAtPort, withoutBrackets } from "#lib/host-port.ts";
 import type { Log } from "#lib/log.ts";
 
@@ -47,7 +47,7 @@ async function bindSocket({ host, port }: BindAddress): Promise<Socket> {
   try {
     return await bound(createSocket(type), { host, port });
   } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : undefined;
+    const code = errorCode(error);
     // Fall back to IPv4 on a host without IPv6.
     if (host !== "" || code !== "EAFNOSUPPORT") throw error;
     return await bound(createSocket("udp4"), { host, port });

@@ -1,6 +1,6 @@
 /** Uniform error messages for failed binds, because Bun's own often omit the port. */
 
-import { errorMessage } from "./errors.ts";
+import { errorCode, errorMessage } from "./errors.ts";
 
 interface Address {
   readonly host: string;
@@ -30,7 +30,7 @@ export async function binding<T>(
 
 /** The error that reports a failed bind of `address`. */
 export function bindError(protocol: "tcp" | "udp", { host, port }: Address, error: unknown): Error {
-  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  const code = errorCode(error);
   const address = `${host.includes(":") ? `[${host}]` : host}:${port}`;
   const reason = REASONS[code] ?? errorMessage(error);
   return new Error(`listen ${protocol} ${address}: ${reason}`, { cause: error });

@@ -17,7 +17,7 @@ export function uuid4(random: Random): string {
   const bytes = random.bytes(16);
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
   bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-  return format(bytes);
+  return formatUuid(bytes);
 }
 
 const GREGORIAN_OFFSET_MS = 12_219_292_800_000;
@@ -81,11 +81,12 @@ function upperParts(high: number): string {
   return `-${hex.slice(3)}-1${hex.slice(0, 3)}-`;
 }
 
-function format(bytes: Uint8Array): string {
+/** Formats the 16 bytes at an offset as a UUID. The caller must check the bounds. */
+export function formatUuid(bytes: Uint8Array, at = 0): string {
   let out = "";
   for (let i = 0; i < 16; i++) {
     if (i === 4 || i === 6 || i === 8 || i === 10) out += "-";
-    out += HEX[bytes[i] ?? 0] ?? "";
+    out += HEX[bytes[at + i] ?? 0] ?? "";
   }
   return out;
 }

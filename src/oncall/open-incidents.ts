@@ -11,10 +11,11 @@ import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import { routedId } from "#alertmanager/routed-topics.ts";
 import type { OpenIncident } from "#api/incidents.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import type { Time } from "#lib/time.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { OncallDeps } from "./feature.ts";
-import { listed, nameOf } from "./report/format.ts";
+import { nameOf } from "./report/format.ts";
 
 interface ActiveSilence {
   readonly author: string;
@@ -148,7 +149,7 @@ function statusOf(alerts: readonly Handling[], { name, time }: Words): string {
   const part = (verb: string, some: readonly { who: string; until?: Time | undefined }[]) => {
     if (some.length === 0) return [];
     const count = some.length < alerts.length ? `${some.length} ` : "";
-    const names = listed([...new Set(some.flatMap(({ who }) => (who ? name(who) : [])))]);
+    const names = formatList([...new Set(some.flatMap(({ who }) => (who ? name(who) : [])))]);
     const [end] = some.flatMap(({ until }) => until ?? []).sort((a, b) => a.ms - b.ms);
     return `${count}${verb}${names && ` by ${names}`}${end ? ` until ${time(end)}` : ""}`;
   };

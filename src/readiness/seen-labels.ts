@@ -15,6 +15,7 @@ import { type TagFate, tagFate } from "#rules/lint/tag-flow.ts";
 import type { AlertTarget } from "#tasks/alert-targets.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import { ancestorsOf } from "#tick/environment.ts";
 import { referencesOf } from "#tick/syntax/inspect.ts";
 import { LABEL_SETS_MAX, SEEN_ALERTS_MAX, SEEN_WITHIN_MS } from "./limits.ts";
 import type { ReadinessDeps } from "./ports.ts";
@@ -177,10 +178,4 @@ export class SeenLabels {
 function distinct(all: readonly Labels[]): readonly Labels[] {
   if (all.length < 2) return all;
   return [...new Map(all.map((labels) => [JSON.stringify(labels), labels])).values()];
-}
-
-function ancestorsOf(node: NodeDefinition): readonly NodeDefinition[] {
-  const nodes = new Set(node.parents);
-  for (const { parents } of nodes) for (const parent of parents) nodes.add(parent);
-  return [...nodes];
 }

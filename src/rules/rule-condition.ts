@@ -5,6 +5,7 @@ import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { Calls } from "#engine/calls.ts";
 import { formatTickDuration } from "#lib/duration.ts";
 import type { NodeDefinition, TickValue } from "#tick/environment.ts";
+import { ancestorsOf } from "#tick/environment.ts";
 import { formatExpression } from "#tick/syntax/format.ts";
 
 const LENGTH_MAX = 300;
@@ -48,12 +49,6 @@ function conditionOfAlert(alert: NodeDefinition): string {
   ];
   const delay = forRule?.before ? ` for ${formatTickDuration(forRule.before)}` : "";
   return parts.filter(Boolean).join(": ") + delay;
-}
-
-function ancestorsOf(node: NodeDefinition): readonly NodeDefinition[] {
-  const found = new Set(node.parents);
-  for (const { parents } of found) for (const parent of parents) found.add(parent);
-  return [...found];
 }
 
 function sourceOf({ args, calls, type: { method } }: NodeDefinition): readonly string[] {

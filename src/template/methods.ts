@@ -18,9 +18,10 @@ import {
 import { DAY_MS } from "#lib/time-units.ts";
 import { namedZone } from "#lib/zones/named-zone.ts";
 import { localZone, type TimeZone } from "#lib/zones/time-zone.ts";
+import { MONTHS } from "#lib/zones/wall-time.ts";
 import { textOf, timeOf } from "./arguments.ts";
 import { ValueError } from "./template-error.ts";
-import { formatLayout, MONTHS, WEEKDAYS } from "./time-layout.ts";
+import { formatLayout, WEEKDAYS } from "./time-layout.ts";
 import {
   GoDuration,
   GoFloat,

@@ -2,7 +2,8 @@
 
 import { parseTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { MONTHS, PIECES, WEEKDAYS } from "./time-layout.ts";
+import { MONTHS } from "#lib/zones/wall-time.ts";
+import { PIECES, WEEKDAYS } from "./time-layout.ts";
 import { GoTime } from "./values.ts";
 
 type Part =

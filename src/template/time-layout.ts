@@ -1,22 +1,8 @@
 /** Formats a time with a Go reference layout such as `2006-01-02T15:04:05Z07:00`. */
 
 import { DAY_MS } from "#lib/time-units.ts";
+import { MONTHS } from "#lib/zones/wall-time.ts";
 import type { GoTime } from "./values.ts";
-
-export const MONTHS = [
-  "January",
-  "February",
-  "March",
-  "April",
-  "May",
-  "June",
-  "July",
-  "August",
-  "September",
-  "October",
-  "November",
-  "December",
-] as const;
 
 export const WEEKDAYS = [
   "Sunday",

@@ -236,3 +236,10 @@ export interface TeamGrants {
     team: string,
   ): string | undefined;
 }
+
+/** Returns all nodes above a node, nearest first. */
+export function ancestorsOf(node: NodeDefinition): readonly NodeDefinition[] {
+  const found = new Set(node.parents);
+  for (const { parents } of found) for (const parent of parents) found.add(parent);
+  return [...found];
+}

@@ -7,7 +7,7 @@
 
 import type { OpenUdf, UdfInfo, UdfReceiver, UdfSource, UdfSpec } from "#engine/io-ports.ts";
 import { type Clock, sleep } from "#lib/clock.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Address } from "./channel.ts";
 import { UdfConnection } from "./connection.ts";
@@ -146,6 +146,6 @@ const NO_EVENTS = { output() {}, ended() {}, failed() {}, drained() {} };
 /** True if nothing is listening on the socket. */
 function isAbsent(error: unknown): boolean {
   const { cause } = error as Error;
-  const code = cause instanceof Error && "code" in cause ? cause.code : undefined;
+  const code = errorCode(cause);
   return code === "ENOENT" || code === "ECONNREFUSED";
 }

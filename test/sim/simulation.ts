@@ -5,7 +5,7 @@
  * times, which `traceHash` shows.
  */
 
-import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
+import { IdTable } from "#cluster/messages/member-id.ts";
 import { ALIVE, REMOVED } from "#cluster/messages/message.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
@@ -13,6 +13,7 @@ import { LAN, type SwimOptions } from "#cluster/swim/options.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import { AlertRun } from "./alert-run.ts";
 import { begin, formStrangers, type Stage, settleKeys, tornShare } from "./faults/faults.ts";
 import { plainOperator } from "./faults/operator.ts";
@@ -119,8 +120,8 @@ class Simulation {
     };
     alerts?.open(this.#world, members);
     for (let i = 0; i < plan.members; i++) {
-      const id = randomUuid(random.bytes(16));
-      const member = new SimMember(this.#world, i, id, randomUuid(random.bytes(16)));
+      const id = uuid4(random);
+      const member = new SimMember(this.#world, i, id, uuid4(random));
       member.driftPpm = plan.driftPpm[i] ?? 0;
       member.redundancy = plan.alerts?.redundancy ?? 0;
       const place = plan.places?.[i];

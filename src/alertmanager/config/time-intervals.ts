@@ -1,14 +1,11 @@
 /** Reads `time_intervals`, and the older top-level `mute_time_intervals`. */
 
-import { isZone } from "#lib/zones/wall-time.ts";
+import { isZone, MONTHS } from "#lib/zones/wall-time.ts";
 import type { Period, Range, TimeInterval } from "../time-intervals.ts";
 import type { ConfigValue } from "./reader.ts";
 
 const WEEKDAYS = "sunday monday tuesday wednesday thursday friday saturday".split(" ");
-const MONTHS =
-  "january february march april may june july august september october november december".split(
-    " ",
-  );
+const MONTH_NAMES = MONTHS.map((name) => name.toLowerCase());
 
 /** Throws `ConfigError`. */
 export function readTimeIntervals(
@@ -89,7 +86,7 @@ function place(names: readonly string[], name: string, first: number): number | 
 }
 
 function monthOf(text: string): number | undefined {
-  return place(MONTHS, text, 1) ?? integerOf(text);
+  return place(MONTH_NAMES, text, 1) ?? integerOf(text);
 }
 
 function integerOf(text: string): number | undefined {

@@ -1,6 +1,7 @@
 /** `delete`: tasks, templates, recordings, replays, topics and topic handlers by patterns. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
+import { formatFirst } from "#lib/formats/readable.ts";
 import { warnOfOrphansOfTasks } from "../alerts/orphans.ts";
 import {
   handlersMatching,
@@ -87,9 +88,8 @@ async function confirmDeletion(args: readonly string[], context: CommandContext)
   // JSON output suppresses the no-match warnings, which the deletion prints later.
   for await (const { id } of matching(args, { ...context, output: "json" })) found.add(id);
   if (found.size === 0) return;
-  const names = [...found].slice(0, LISTED_NAMES_MAX).map(escapeCell).join(", ");
-  const more = found.size > LISTED_NAMES_MAX ? ` and ${found.size - LISTED_NAMES_MAX} more` : "";
-  if (!(await confirm(`Delete ${found.size} ${args[0]}: ${names}${more}?`))) {
+  const names = formatFirst([...found].map(escapeCell), LISTED_NAMES_MAX);
+  if (!(await confirm(`Delete ${found.size} ${args[0]}: ${names}?`))) {
     throw new Error("cancelled, nothing was deleted");
   }
 }

@@ -2,6 +2,7 @@
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { percentDecode } from "#lib/http/percent-decode.ts";
 import type { InitialSettings } from "./initial-config.ts";
 import { InitError } from "./receiver.ts";
 
@@ -12,16 +13,8 @@ export function prometheusOf(text: string): NonNullable<InitialSettings["prometh
     throw new InitError("-prometheus is not a valid URL; use http://HOST:9090");
   // The address is often copied from a browser.
   const path = url.pathname.replace(/(?:\/(?:graph|query|targets|alerts))?\/*$/, "");
-  const login = { username: decoded(url.username), password: decoded(url.password) };
+  const login = { username: percentDecode(url.username), password: percentDecode(url.password) };
   return { url: url.origin + path, ...(url.username !== "" && login) };
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 export interface PrometheusSurvey {

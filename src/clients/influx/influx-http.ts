@@ -10,7 +10,7 @@
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import { jsonDocuments } from "#lib/formats/json-documents.ts";
 import { boundedText, type HttpOptions, httpRequest } from "../http.ts";
 import {
@@ -228,7 +228,7 @@ export class InfluxHttp {
  * makes the response unparsable. A retry would fail the same way.
  */
 function isGarbled({ path }: InfluxRequest, error: unknown): boolean {
-  const code = typeof error === "object" && error !== null && "code" in error ? error.code : "";
+  const code = errorCode(error);
   return path === "/write" && code === "Malformed_HTTP_Response";
 }
 

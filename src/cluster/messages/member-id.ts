@@ -10,14 +10,6 @@ import { memberIdFromBytes, uuidToBytes } from "../transport/hello.ts";
 import type { ByteReader } from "./bytes.ts";
 import type { Profile } from "./message.ts";
 
-/** Builds a version 4 UUID from 16 random bytes. */
-export function randomUuid(bytes: Uint8Array): MemberId {
-  const copy = bytes.slice(0, 16);
-  copy[6] = ((copy[6] ?? 0) & 0x0f) | 0x40;
-  copy[8] = ((copy[8] ?? 0) & 0x3f) | 0x80;
-  return memberIdFromBytes(copy);
-}
-
 /**
  * An interned ID with cached derived values: its wire bytes, table index and hash. The member's
  * last profile is cached too, so that unchanged profiles are not encoded or decoded again.

@@ -3,7 +3,7 @@
  * because another process has the same member ID.
  */
 
-import { randomUuid } from "../messages/member-id.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import { DEAD, LEFT, type Profile, REMOVED, SUSPECT, type Version } from "../messages/message.ts";
 import type { SyncEntry } from "../messages/sync.ts";
 import type { MemberId } from "../ports.ts";
@@ -108,7 +108,7 @@ export class ClusterIdentity {
     core.count("removed-self");
     const othersGoOn = core.table.live.length > 0;
     this.#activity.stop();
-    const clusterId = randomUuid(core.random.bytes(16));
+    const clusterId = uuid4(core.random);
     // Keep the epoch, because a member that adds us later may not know about this removal.
     core.becomeAlone(clusterId, false, core.self.epoch);
     core.setIncarnation(core.self.incarnation + 1);

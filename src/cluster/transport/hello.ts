@@ -20,6 +20,7 @@
  * - 48: cluster tag, 8 bytes
  */
 
+import { formatUuid } from "#lib/uuid.ts";
 import { type MemberId, WireError } from "../ports.ts";
 
 /** The index of a purpose is its wire number, so the order must not change. */
@@ -139,8 +140,6 @@ export function sameTag(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
-const HEX = Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, "0"));
-const DASH_BEFORE = new Set([4, 6, 8, 10]);
 
 /** True for a UUID in lower case. */
 export function isUuid(text: string): boolean {
@@ -162,16 +161,6 @@ export function uuidToBytes(uuid: string): Uint8Array {
   return out;
 }
 
-/** Formats the 16 bytes at an offset as a UUID. The caller must check the bounds. */
-export function bytesToUuid(bytes: Uint8Array, at = 0): string {
-  let text = "";
-  for (let i = 0; i < 16; i++) {
-    if (DASH_BEFORE.has(i)) text += "-";
-    text += HEX[bytes[at + i] ?? 0] ?? "00";
-  }
-  return text;
-}
-
 export function memberIdFromBytes(bytes: Uint8Array, at = 0): MemberId {
-  return bytesToUuid(bytes, at) as MemberId;
+  return formatUuid(bytes, at) as MemberId;
 }

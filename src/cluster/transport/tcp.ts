@@ -8,6 +8,7 @@
 
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import { errorCode } from "#lib/errors.ts";
 import { isWildcard, splitHostPort } from "../messages/ip.ts";
 import type { Address } from "../ports.ts";
 import { type ByteConnection, CLOSED_BY_PEER, sinkOf } from "../rpc/sockets.ts";
@@ -200,7 +201,7 @@ export class TcpTransport {
       });
       return "opened";
     } catch (error) {
-      const code = error instanceof Error && "code" in error ? error.code : "";
+      const code = errorCode(error);
       return code === "ECONNREFUSED" && (await confirmRefusal(to.host, to.port))
         ? "refused"
         : "failed";

@@ -10,6 +10,7 @@
  * on an ephemeral port serves the other family. Peers reply to the source address.
  */
 
+import { errorCode } from "#lib/errors.ts";
 import { isLoopback } from "../messages/ip.ts";
 import type { Address } from "../ports.ts";
 import type { SendFailure } from "../swim/io.ts";
@@ -85,7 +86,7 @@ function otherFamily(host: string): string {
 }
 
 function failureOf(error: unknown): SendFailure {
-  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  const code = errorCode(error);
   switch (code) {
     case "ECONNREFUSED":
       return "refused";

@@ -14,7 +14,7 @@ import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { diffLines } from "#lib/diff-lines.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import {
@@ -72,7 +72,7 @@ function named<T>(path: string, call: () => T): T {
   try {
     return call();
   } catch (error) {
-    const code = error instanceof Error && "code" in error ? String(error.code) : "";
+    const code = errorCode(error);
     const reason = code === "ENOENT" ? "no such file or directory" : errorMessage(error);
     throw new Error(`open ${path}: ${reason}`, { cause: error });
   }

@@ -3,11 +3,11 @@
 import { existsSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname } from "node:path";
-import { errorMessage, isDiskFull } from "#lib/errors.ts";
+import { errorCode, errorMessage, isDiskFull } from "#lib/errors.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 
 export function directoryProblem(directory: string, error: unknown, user = userName()): string {
-  const code = error instanceof Error && "code" in error ? error.code : "";
+  const code = errorCode(error);
   const path = shellWord(directory);
   if (code === "EACCES" || code === "EPERM") {
     const command = existsSync(directory)

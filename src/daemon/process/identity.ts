@@ -8,6 +8,7 @@
 
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { errorCode } from "#lib/errors.ts";
 import type { Random } from "#lib/random.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { writeFileDurably } from "#storage/durable-file.ts";
@@ -76,7 +77,7 @@ export function createDirectory(directory: string): void {
   try {
     mkdirSync(directory, { mode: DIRECTORY_MODE });
   } catch (error) {
-    const exists = error instanceof Error && "code" in error && error.code === "EEXIST";
+    const exists = errorCode(error) === "EEXIST";
     if (!exists)
       throw new Error(
         `cannot create data dir ${directory}: ${directoryProblem(directory, error)}`,
@@ -103,7 +104,7 @@ function read(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return "";
+    if (errorCode(error) === "ENOENT") return "";
     throw new Error(`cannot read ${path}: ${directoryProblem(dirname(path), error)}`, {
       cause: error,
     });

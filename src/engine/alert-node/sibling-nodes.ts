@@ -7,7 +7,7 @@
 
 import type { Group } from "#model/group.ts";
 import type { Series } from "#model/series.ts";
-import type { NodeDefinition } from "#tick/environment.ts";
+import { ancestorsOf } from "#tick/environment.ts";
 import { Calls } from "../calls.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertEvents } from "./alert-events.ts";
@@ -45,7 +45,7 @@ export class SiblingNodes {
     events: AlertEvents,
     groups: () => Iterable<{ readonly id: string }>,
   ) {
-    const above = [...ancestorsOf(context.definition)];
+    const above = ancestorsOf(context.definition);
     this.#events = events;
     this.#groups = groups;
     this.#tags = above
@@ -95,10 +95,4 @@ export class SiblingNodes {
     const isNamed = this.#queries.some((text) => text.split(/[^\w:-]+/).includes(name));
     return equal.length - lacking.length + Number(isNamed);
   }
-}
-
-function ancestorsOf(node: NodeDefinition): ReadonlySet<NodeDefinition> {
-  const found = new Set(node.parents);
-  for (const { parents } of found) for (const parent of parents) found.add(parent);
-  return found;
 }

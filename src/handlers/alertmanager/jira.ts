@@ -6,13 +6,14 @@
 import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
-import { jsonOf, type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
+import { jsonOf, type ReceiverResponse, textAt } from "../http/response.ts";
 import { JIRA_RESPONSE_BYTES_MAX } from "../limits.ts";
-import { withoutEmpty } from "../service-handler.ts";
+import { joinUrl, withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
-import { httpSender, type IntegrationSender, type Step, urlBelow } from "./sender.ts";
+import { httpSender, type IntegrationSender, type Step } from "./sender.ts";
 
 type Config = ConfigOf<"jira">;
 
@@ -67,7 +68,7 @@ function searchStep(config: Config, attempt: Attempt): Step {
     url: searchUrl(config),
     body: encodeJson({ fields: ["status"], jql, maxResults: 2 }),
     next({ value }) {
-      const issues = valueAt(value, "issues");
+      const issues = propertyAt(value, "issues");
       if (!Array.isArray(issues)) return UNEXPECTED;
       if (issues.length > 0) return updateStep(config, attempt, issues[0]);
       return attempt.isFiring ? issueRequest(config, attempt, "") : NO_ISSUE;
@@ -80,8 +81,8 @@ export function searchUrl({ api_type, api_url }: Pick<Config, "api_type" | "api_
   const isCloud =
     api_type === "cloud" ||
     (api_type === "auto" && new URL(api_url).host.endsWith("atlassian.net"));
-  if (!isCloud) return urlBelow(api_url, "search");
-  return urlBelow(api_url, "search/jql").replace("/rest/api/2/", "/rest/api/3/");
+  if (!isCloud) return joinUrl(api_url, "search");
+  return joinUrl(api_url, "search/jql").replace("/rest/api/2/", "/rest/api/3/");
 }
 
 function updateStep(config: Config, attempt: Attempt, issue: unknown): Step {
@@ -109,20 +110,20 @@ function rejectsOnlyOptionalFields(
   { optionalFields = [] }: Step,
   { value }: ReceiverResponse,
 ): boolean {
-  const names = Object.keys(Object(valueAt(value, "errors")));
+  const names = Object.keys(Object(propertyAt(value, "errors")));
   const optional = optionalFields.map((path) => path.at(-1));
   return names.length > 0 && names.every((name) => optional.includes(name));
 }
 
 function transitionStep({ api_url }: Config, key: string, name: string, then?: Step): Step {
-  const url = urlBelow(api_url, `issue/${encodeURIComponent(key)}/transitions`);
+  const url = joinUrl(api_url, `issue/${encodeURIComponent(key)}/transitions`);
   return {
     ...READ,
     method: "GET",
     url,
     body: "",
     next({ value }) {
-      const transitions = valueAt(value, "transitions");
+      const transitions = propertyAt(value, "transitions");
       if (!Array.isArray(transitions)) return UNEXPECTED;
       const found: unknown = transitions.find((one) => textAt(one, "name") === name);
       if (found !== undefined) {
@@ -156,7 +157,7 @@ function issueRequest(config: Config, attempt: Attempt, key: string): Step {
   return {
     ...READ,
     ...(!isNew && { method: "PUT" }),
-    url: urlBelow(config.api_url, isNew ? "issue" : `issue/${encodeURIComponent(key)}`),
+    url: joinUrl(config.api_url, isNew ? "issue" : `issue/${encodeURIComponent(key)}`),
     body: encodeJson({ fields: { ...fields, ...custom } }),
     optionalFields: ["priority", "description", ...Object.keys(custom)].map((name) => [
       "fields",

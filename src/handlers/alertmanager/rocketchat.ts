@@ -2,11 +2,12 @@
 
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import type { ReceiverError } from "../http/http-outcome.ts";
-import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
-import { withoutEmpty } from "../service-handler.ts";
-import { httpSender, type IntegrationSender, urlBelow } from "./sender.ts";
+import { type ReceiverResponse, textAt } from "../http/response.ts";
+import { joinUrl, withoutEmpty } from "../service-handler.ts";
+import { httpSender, type IntegrationSender } from "./sender.ts";
 
 const TITLE_LENGTH = 1_024;
 
@@ -19,7 +20,7 @@ const OPTIONAL_FIELDS = [
 ];
 
 function parseError({ status, value }: ReceiverResponse): ReceiverError | undefined {
-  const success = valueAt(value, "success");
+  const success = propertyAt(value, "success");
   if (status !== 200 || success === true) return undefined;
   if (success !== false) return { kind: "retry", reason: "the response is not Rocket.Chat's JSON" };
   return { kind: "rejected", reason: textAt(value, "error") || "no reason given" };
@@ -59,7 +60,7 @@ export function rocketchat(config: ConfigOf<"rocketchat">): IntegrationSender {
         attachments: [attachment],
       });
       return {
-        url: urlBelow(config.api_url, "api/v1/chat.postMessage"),
+        url: joinUrl(config.api_url, "api/v1/chat.postMessage"),
         headers: {
           "X-Auth-Token": attempt.secret(config.token),
           "X-User-Id": attempt.secret(config.token_id),

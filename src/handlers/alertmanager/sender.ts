@@ -149,11 +149,6 @@ function secretsOf({ secrets = [] }: Pick<ServiceRequest, "secrets">): readonly 
   return typeof secrets === "function" ? secrets() : secrets;
 }
 
-/** Appends a path to the URL of an API, with or without its final slash. */
-export function urlBelow(base: string, path: string): string {
-  return `${base.replace(/\/+$/, "")}/${path}`;
-}
-
 /** Returns a URL from a secret. The error does not quote it. Throws `SendError`. */
 export function checkedUrl(key: string, text: string): string {
   if (/^https?:$/.test(URL.parse(text)?.protocol ?? "")) return text;

@@ -2,12 +2,13 @@
 
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncateToBytes } from "#lib/formats/truncate.ts";
 import type { ReceiverError } from "../http/http-outcome.ts";
-import { type ReceiverResponse, secondsAt, textAt, valueAt } from "../http/response.ts";
-import { withoutEmpty } from "../service-handler.ts";
+import { type ReceiverResponse, secondsAt, textAt } from "../http/response.ts";
+import { joinUrl, withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
-import { httpSender, type IntegrationSender, type Step, urlBelow } from "./sender.ts";
+import { httpSender, type IntegrationSender, type Step } from "./sender.ts";
 
 type Config = ConfigOf<"wechat">;
 
@@ -31,7 +32,7 @@ const ERROR_KINDS: ReadonlyMap<unknown, ReceiverError["kind"]> = new Map([
 
 /** WeChat reports errors with status 200. */
 function parseError({ status, value }: ReceiverResponse): ReceiverError | undefined {
-  const code = valueAt(value, "errcode");
+  const code = propertyAt(value, "errcode");
   if (code === undefined && status === 200 && textAt(value, "access_token") === "")
     return { kind: "retry", reason: "the response is not WeChat's JSON" };
   if (code === undefined || code === 0) return undefined;
@@ -52,7 +53,7 @@ export function wechat(config: Config): IntegrationSender {
       const login = String(new URLSearchParams({ corpid, corpsecret }));
       const withNewToken: Step = {
         method: "GET",
-        url: `${urlBelow(config.api_url, "gettoken")}?${login}`,
+        url: `${joinUrl(config.api_url, "gettoken")}?${login}`,
         body: "",
         next({ value: response }) {
           const value = textAt(response, "access_token");
@@ -66,7 +67,7 @@ export function wechat(config: Config): IntegrationSender {
       return {
         ...messageStep(config, attempt, token.value),
         fallback: ({ value }) =>
-          TOKEN_ERRORS.includes(valueAt(value, "errcode")) ? withNewToken : undefined,
+          TOKEN_ERRORS.includes(propertyAt(value, "errcode")) ? withNewToken : undefined,
       };
     },
   });
@@ -88,7 +89,7 @@ function messageStep(config: Config, attempt: Attempt, token: string): Step {
   });
   attempt.secrets.push(token);
   return {
-    url: `${urlBelow(config.api_url, "message/send")}?${new URLSearchParams({ access_token: token })}`,
+    url: `${joinUrl(config.api_url, "message/send")}?${new URLSearchParams({ access_token: token })}`,
     body: encodeJson(message),
     next({ value }) {
       const unknown = ["invaliduser", "invalidparty", "invalidtag", "unlicenseduser"]

@@ -1,8 +1,9 @@
 /** Receives clicks on Slack's buttons through Socket Mode. */
 
 import { listenToSlack } from "#clients/slack-socket.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { allowedAddress, isRestricted } from "../http/allowed-address.ts";
-import { textAt, valueAt } from "../http/response.ts";
+import { textAt } from "../http/response.ts";
 import { CONTRACT } from "../kinds/slack.ts";
 import { SLACK_CONNECTIONS_MAX } from "../limits.ts";
 import { SLACK_MARKUP } from "../message/text.ts";
@@ -44,7 +45,7 @@ async function handle(listening: Listening, payload: unknown): Promise<void> {
   const { section } = listening;
   const to = { url: section.text("url") || WEB_API, token: section.text("token") };
   const channel = textAt(payload, "channel", "id");
-  const attachments = valueAt(payload, "message", "attachments");
+  const attachments = propertyAt(payload, "message", "attachments");
   if (kind === "test" && Array.isArray(attachments)) {
     const posted = { channel, ts: textAt(payload, "message", "ts") };
     const changed = attachments.map((one) => withResult(one, button.action, text));
@@ -58,11 +59,11 @@ async function handle(listening: Listening, payload: unknown): Promise<void> {
 
 /** Replaces the button with a line that says who has used it. */
 function withResult(attachment: unknown, action: ButtonAction, text: string): unknown {
-  const blocks = valueAt(attachment, "blocks");
+  const blocks = propertyAt(attachment, "blocks");
   const isButtons = (block: unknown): boolean => textAt(block, "block_id") === BUTTONS_BLOCK;
   if (!Array.isArray(blocks) || !blocks.some(isButtons)) return attachment;
   const changed = blocks.flatMap((block) => {
-    const all = valueAt(block, "elements");
+    const all = propertyAt(block, "elements");
     if (!isButtons(block) || !Array.isArray(all)) return [block];
     const elements = all.filter((one) => textAt(one, "action_id") !== action);
     const line = textBlock(text);

@@ -1,8 +1,9 @@
 /** Receives clicks on Telegram's buttons by long polling. Telegram allows one poller per bot. */
 
 import { encodeJson } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
-import { textAt, valueAt } from "../http/response.ts";
+import { textAt } from "../http/response.ts";
 import { CONTRACT } from "../kinds/telegram.ts";
 import {
   TELEGRAM_POLL_SECONDS,
@@ -34,12 +35,12 @@ export const telegramClicks: ClickSource = {
         allowed_updates: ["callback_query"],
       });
       const poll = { ...request, responseBytesMax: TELEGRAM_UPDATES_BYTES_MAX };
-      const updates = valueAt(await callApi(listening, CONTRACT, poll, timeoutMs), "result");
+      const updates = propertyAt(await callApi(listening, CONTRACT, poll, timeoutMs), "result");
       if (!Array.isArray(updates)) throw new Error("Telegram has returned no list of updates");
       listening.connected();
       for (const update of updates) {
-        await handle(listening, valueAt(update, "callback_query"));
-        offset = Number(valueAt(update, "update_id")) + 1;
+        await handle(listening, propertyAt(update, "callback_query"));
+        offset = Number(propertyAt(update, "update_id")) + 1;
       }
     }
   },
@@ -58,7 +59,7 @@ async function handle(listening: Listening, query: unknown): Promise<void> {
   const data = textAt(query, "data");
   const button = readButton(data);
   if (button === undefined) return;
-  const userId = String(valueAt(query, "from", "id"));
+  const userId = String(propertyAt(query, "from", "id"));
   const userName =
     textAt(query, "from", "username") || textAt(query, "from", "first_name") || userId;
   const { kind, text } = await listening.click({ ...button, userId, userName });
@@ -69,7 +70,7 @@ async function handle(listening: Listening, query: unknown): Promise<void> {
     text: truncate(text, ANSWER_MAX),
     show_alert: kind === "refused",
   });
-  const message = valueAt(query, "message");
+  const message = propertyAt(query, "message");
   // Telegram leaves out the text of a message that is too old or was deleted.
   if (kind === "test" && textAt(message, "text") !== "")
     send("editMessageText", edited(message, data, text));
@@ -80,16 +81,16 @@ function edited(message: unknown, data: string, result: string): object {
   const before = textAt(message, "text");
   const line = `\n\n${truncate(result, ANSWER_MAX)}`;
   const kept = truncate(before, CONTRACT.maxLengths.text - line.length);
-  const keyboard = valueAt(message, "reply_markup", "inline_keyboard");
+  const keyboard = propertyAt(message, "reply_markup", "inline_keyboard");
   const rows = (Array.isArray(keyboard) ? keyboard : [])
     .filter(Array.isArray)
     .map((row) => row.filter((key) => textAt(key, "callback_data") !== data));
   return {
-    chat_id: valueAt(message, "chat", "id"),
-    message_id: valueAt(message, "message_id"),
+    chat_id: propertyAt(message, "chat", "id"),
+    message_id: propertyAt(message, "message_id"),
     text: kept + line,
-    entities: kept === before ? valueAt(message, "entities") : undefined,
-    link_preview_options: valueAt(message, "link_preview_options"),
+    entities: kept === before ? propertyAt(message, "entities") : undefined,
+    link_preview_options: propertyAt(message, "link_preview_options"),
     reply_markup: { inline_keyboard: rows.filter(({ length }) => length > 0) },
   };
 }

@@ -7,10 +7,11 @@
  */
 
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { ERROR_BODY_MAX, ERROR_START_MAX } from "../limits.ts";
 import { shownUrl } from "../options/secrets.ts";
-import { isHtml, type ReceiverResponse, textAt, valueAt } from "./response.ts";
+import { isHtml, type ReceiverResponse, textAt } from "./response.ts";
 
 export interface HttpResult {
   readonly response: ReceiverResponse;
@@ -104,7 +105,7 @@ function outcomeKindOf(
 /** Detects the common ways in which JSON APIs report errors. Empty values do not count. */
 function reportsError(value: unknown): boolean {
   if (/^(error|failure|failed)$/i.test(textAt(value, "status"))) return true;
-  return ["error", "errors"].some((key) => reasonsIn(valueAt(value, key)) !== "");
+  return ["error", "errors"].some((key) => reasonsIn(propertyAt(value, key)) !== "");
 }
 
 function errorText(result: HttpResult, rules: ResponseRules): string {
@@ -140,7 +141,8 @@ function sanitize(text: string, { redact }: HttpResult, max = ERROR_BODY_MAX): s
 function messageIn(value: unknown): string | undefined {
   const texts = ["message", "error", "description"].map((key) => textAt(value, key));
   const [message] = texts.filter((text) => text !== "");
-  const errors = reasonsIn(valueAt(value, "errors")) || reasonsIn(valueAt(value, "errorMessages"));
+  const errors =
+    reasonsIn(propertyAt(value, "errors")) || reasonsIn(propertyAt(value, "errorMessages"));
   const all = [message, errors === message ? "" : errors].filter((text) => text);
   return all.length === 0 ? undefined : all.join(": ");
 }

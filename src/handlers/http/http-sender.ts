@@ -7,7 +7,7 @@
 
 import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import { URLS_KEPT_MAX } from "../limits.ts";
 import { redactSecrets, secretsOfUrl } from "../options/secrets.ts";
 import { BlockedAddress } from "./allowed-address.ts";
@@ -170,14 +170,9 @@ const ERROR_TEXTS: Readonly<Record<string, string>> = {
 /** A readable message for a connection error. */
 export function connectionError(error: unknown, signal: AbortSignal): string {
   if (signal.aborted) return errorMessage(signal.reason);
-  const code = codeOf(error);
+  const code = errorCode(error);
   const known = ERROR_TEXTS[code];
   if (known !== undefined) return known;
   const message = errorMessage(error);
   return code === "" ? message : `${message} (${code})`;
-}
-
-function codeOf(error: unknown): string {
-  if (typeof error !== "object" || error === null || !("code" in error)) return "";
-  return typeof error.code === "string" ? error.code : "";
 }

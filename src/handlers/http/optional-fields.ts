@@ -1,8 +1,9 @@
 /** Repeats a rejected request without its optional fields. `alert/handlers/optional-parts.ts` has the rule. */
 
 import { encodeJson } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { isSuccess, type ResponseRules } from "./http-outcome.ts";
-import { jsonOf, type ReceiverResponse, valueAt } from "./response.ts";
+import { jsonOf, type ReceiverResponse } from "./response.ts";
 
 /**
  * Removes the optional fields that the response names, or all of them if it names none. The body is
@@ -20,8 +21,8 @@ export function withoutOptionalFields(
   const present = optionalFields.flatMap((path) => {
     const parents = typeof path === "string" ? path.split(".") : [...path];
     const name = parents.pop() ?? "";
-    const parent = valueAt(json ?? form, ...parents);
-    return valueAt(parent, name) ? [{ parent, name }] : [];
+    const parent = propertyAt(json ?? form, ...parents);
+    return propertyAt(parent, name) ? [{ parent, name }] : [];
   });
   const named = present.filter(({ name }) =>
     new RegExp(`\\b${RegExp.escape(name)}\\b`, "i").test(response.body),

@@ -1,6 +1,7 @@
 /** A receiver's response, with safe accessors for JSON of unknown shape. */
 
 import { parseJson } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 
 export interface ReceiverResponse {
   /** The request URL. */
@@ -24,25 +25,15 @@ export function jsonOf(body: string): unknown {
   return parsed.ok ? parsed.value : undefined;
 }
 
-/** The value at a path of keys, or `undefined`. */
-export function valueAt(value: unknown, ...keys: readonly string[]): unknown {
-  let found = value;
-  for (const key of keys) {
-    if (typeof found !== "object" || found === null || !Object.hasOwn(found, key)) return undefined;
-    found = Reflect.get(found, key);
-  }
-  return found;
-}
-
 /** The string at a path of keys, or an empty string. */
 export function textAt(value: unknown, ...keys: readonly string[]): string {
-  const found = valueAt(value, ...keys);
+  const found = propertyAt(value, ...keys);
   return typeof found === "string" ? found : "";
 }
 
 /** Reads seconds at a path of keys and returns milliseconds, or `undefined`. */
 export function secondsAt(value: unknown, ...keys: readonly string[]): number | undefined {
-  const found = valueAt(value, ...keys);
+  const found = propertyAt(value, ...keys);
   return typeof found === "number" && found >= 0 ? Math.ceil(found * 1000) : undefined;
 }
 

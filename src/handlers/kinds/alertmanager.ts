@@ -8,6 +8,7 @@
  */
 
 import type { OutgoingEvent } from "#alert/events/event.ts";
+import { hasSameTags } from "#alert/events/label-origins.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { inherited, setting } from "#alert/options/option-schema.ts";
 import { HOUR } from "#lib/duration.ts";
@@ -82,7 +83,9 @@ export const alertmanager = defineService({
         event.level === OK ? undefined : alertOf(event, nowMs + resolveAfterMs(section));
       const previous = standing === undefined ? undefined : alertOf(standing, nowMs);
       const resolved =
-        previous !== undefined && isEqual(previous.labels, firing?.labels) ? undefined : previous;
+        previous !== undefined && hasSameTags(previous.labels, firing?.labels ?? {})
+          ? undefined
+          : previous;
       const body = jsonBody([firing, resolved].filter((one) => one !== undefined));
       return urls.map((url) => ({ ...auth, url: joinUrl(url, "api/v2/alerts"), body }));
     }),
@@ -104,11 +107,6 @@ function startOf({ time, duration }: OutgoingEvent, nowMs: number): number {
 }
 
 type Labels = Readonly<Record<string, string>>;
-
-function isEqual(a: Labels, b: Labels = {}): boolean {
-  const names = Object.keys(a);
-  return names.length === Object.keys(b).length && names.every((name) => a[name] === b[name]);
-}
 
 /**
  * The tags, plus labels that distinguish alerts with the same tags. Alertmanager ignores empty

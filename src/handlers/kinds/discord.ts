@@ -6,10 +6,11 @@ import { WEB_URL } from "#alert/handlers/optional-parts.ts";
 import { CRITICAL, type Level, WARNING } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
 import { inherited, setting } from "#alert/options/option-schema.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { formatTime } from "#lib/time.ts";
 import { CHART_FILE, type ChartImage, chartRequest, uploadRequest } from "../chart/attach.ts";
-import { textAt, valueAt } from "../http/response.ts";
+import { textAt } from "../http/response.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
 import { CHAT, hasDomain, renderText } from "../message/text.ts";
 import { EVENT } from "../self-test.ts";
@@ -30,7 +31,7 @@ export const CONTRACT = {
   // Discord forbids some usernames.
   optionalFields: ["username", "avatar_url"],
   parseError({ status, value, url }) {
-    const afterMs = status === 429 ? pauseMs(valueAt(value, "retry_after"), url) : undefined;
+    const afterMs = status === 429 ? pauseMs(propertyAt(value, "retry_after"), url) : undefined;
     return afterMs === undefined
       ? undefined
       : { kind: "slower", reason: "You are being rate limited.", afterMs };

@@ -14,11 +14,11 @@ import { type Message, mainAction } from "#alert/message/message.ts";
 import { inherited, option, setting } from "#alert/options/option-schema.ts";
 import { RECEIPT_PATH } from "#domain/http/ack-path.ts";
 import { sorted } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, PNG_TYPE } from "../chart/attach.ts";
 import { isSuccess } from "../http/http-outcome.ts";
 import { FORM_HEADERS } from "../http/http-sender.ts";
-import { valueAt } from "../http/response.ts";
 import { buttonsOf, PLAIN, renderText } from "../message/text.ts";
 import type { OptionValues } from "../options/option-values.ts";
 import { defineService } from "../service.ts";
@@ -44,8 +44,8 @@ export const CONTRACT = {
   optionalFields: ["priority", "device", "sound", "title", "url", "url_title", "callback", "ttl"],
   namesInvalidFields: true,
   parseError: ({ status, value }) =>
-    isSuccess(status) && valueAt(value, "status") === 0
-      ? { kind: "rejected", reason: String(valueAt(value, "errors")) }
+    isSuccess(status) && propertyAt(value, "status") === 0
+      ? { kind: "rejected", reason: String(propertyAt(value, "errors")) }
       : undefined,
 } as const satisfies Contract;
 

@@ -6,9 +6,10 @@ import { type Level, OK } from "#alert/level.ts";
 import { SAMPLE_DELIVERY } from "#alert/options/handler-templates.ts";
 import { inherited, option } from "#alert/options/option-schema.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncateToBytes } from "#lib/formats/truncate.ts";
 import { GoStruct, stringMap } from "#template/values.ts";
-import { textAt, valueAt } from "../http/response.ts";
+import { textAt } from "../http/response.ts";
 import { optionTemplate, renderOr } from "../options/option-template.ts";
 import { EVENT } from "../self-test.ts";
 import { defineService, templatesIn } from "../service.ts";
@@ -27,7 +28,7 @@ const CONTRACT = {
   ),
   parseError: ({ status, value }) => {
     if (status >= 300) return undefined;
-    const records = valueAt(value, "records");
+    const records = propertyAt(value, "records");
     const bad = Array.isArray(records)
       ? records.find((record) => /^(failure|error)$/.test(textAt(record, "__status")))
       : value;

@@ -11,6 +11,7 @@ import { SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
 import { inherited, setting } from "#alert/options/option-schema.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { splitText, truncate } from "#lib/formats/truncate.ts";
 import { ALLOW_ANYONE } from "../chat/buttons.ts";
 import {
@@ -22,7 +23,7 @@ import {
   WEB_API,
 } from "../chat/slack-api.ts";
 import { type Render, slackRequest, stateUpdate } from "../chat/slack-message.ts";
-import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
+import { type ReceiverResponse, textAt } from "../http/response.ts";
 import { FIRST_MESSAGES_MAX, SLACK_EDITS_PER_MINUTE } from "../limits.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
 import { renderText, SLACK, SLACK_MARKUP } from "../message/text.ts";
@@ -57,9 +58,9 @@ export const CONTRACT = {
     ),
   ],
   parseError: ({ value }) => {
-    if (valueAt(value, "ok") !== false) return undefined;
+    if (propertyAt(value, "ok") !== false) return undefined;
     const error = textAt(value, "error") || "not ok";
-    const more = valueAt(value, "response_metadata", "messages");
+    const more = propertyAt(value, "response_metadata", "messages");
     const kind = RATE_LIMIT_ERROR.test(error)
       ? "slower"
       : TRANSIENT_ERROR.test(error)

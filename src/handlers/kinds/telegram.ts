@@ -7,10 +7,11 @@ import { formatOf } from "#alert/handlers/optional-parts.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { type Action, type Message as Described, mainAction } from "#alert/message/message.ts";
 import { inherited, setting } from "#alert/options/option-schema.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, chartRequest, uploadRequest } from "../chart/attach.ts";
 import { ALLOW_ANYONE, chatButtonsOf, responseNotes, withoutResponses } from "../chat/buttons.ts";
-import { secondsAt, textAt, valueAt } from "../http/response.ts";
+import { secondsAt, textAt } from "../http/response.ts";
 import { TELEGRAM_EDITS_PER_MINUTE } from "../limits.ts";
 import { buttonLabel, buttonsOf, hasDomain, renderText, TITLED } from "../message/text.ts";
 import { defineService } from "../service.ts";
@@ -41,7 +42,7 @@ export const CONTRACT = {
   destination: ["message-thread-id"],
   maxLengths: { text: 4_096 },
   parseError: ({ status, value }) => {
-    if (valueAt(value, "ok") !== false) return undefined;
+    if (propertyAt(value, "ok") !== false) return undefined;
     const afterMs = secondsAt(value, "parameters", "retry_after");
     const reason = textAt(value, "description") || "not ok";
     if (status === 429 || afterMs !== undefined) {
@@ -152,11 +153,11 @@ export function telegramRequest(bot: Bot, fields: Message, content: Content): Bu
   if (edit !== undefined) return editRequest(bot, fields, content, keys) ?? SENT;
   const request = contentRequest(bot, fields, content, keys);
   return afterSuccess(request, ({ value }) => {
-    const chatId = valueAt(value, "result", "chat", "id");
-    const messageId = valueAt(value, "result", "message_id");
+    const chatId = propertyAt(value, "result", "chat", "id");
+    const messageId = propertyAt(value, "result", "message_id");
     if (typeof messageId !== "number") return [];
     if (keys.length > 0) incident?.keepButtons(`${botIdOf(bot)} ${chatId} ${messageId}`);
-    const topic = valueAt(value, "result", "message_thread_id");
+    const topic = propertyAt(value, "result", "message_thread_id");
     const api = { url: `${bot.url}${bot.token}/sendPhoto`, secrets: [bot.token] };
     const send = (photo: ChartImage): Promise<ServiceRequest> =>
       uploadRequest(api, {
@@ -245,7 +246,7 @@ function messageRequest(
     secrets: [token],
     fallback({ value }) {
       const reason = textAt(value, "description");
-      const successor = valueAt(value, "parameters", "migrate_to_chat_id");
+      const successor = propertyAt(value, "parameters", "migrate_to_chat_id");
       const hasMoved = typeof successor === "number" || typeof successor === "bigint";
       if (hasMoved && chat_id !== String(successor)) {
         moved.set(chat, String(successor));

@@ -14,9 +14,9 @@ import { type Message, mainAction } from "#alert/message/message.ts";
 import { inherited, option, setting } from "#alert/options/option-schema.ts";
 import { CALL_LENGTH_MAX, sayTwice } from "#clients/twilio/twiml.ts";
 import { type Heard, keyAddress, STATUS_PATH } from "#domain/http/ack-path.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { fittingBody, truncate } from "#lib/formats/truncate.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
-import { valueAt } from "../http/response.ts";
 import { SPOKEN_TEXT_MAX } from "../limits.ts";
 import { renderText, TITLED } from "../message/text.ts";
 import { enabledSection, type SectionReader, sectionElements } from "../options/section-reader.ts";
@@ -42,9 +42,9 @@ const CONTRACT = {
   // Twilio rejects a callback to a host that it cannot reach, such as localhost.
   optionalFields: ["StatusCallback"],
   parseError({ value }) {
-    const code = valueAt(value, "code");
+    const code = propertyAt(value, "code");
     const isFull = code === 21_611 || code === 22_005;
-    return isFull ? { kind: "slower", reason: String(valueAt(value, "message")) } : undefined;
+    return isFull ? { kind: "slower", reason: String(propertyAt(value, "message")) } : undefined;
   },
 } as const satisfies Contract;
 

@@ -5,8 +5,9 @@ import type { Level } from "#alert/level.ts";
 import { templateErrors } from "#alert/options/handler-templates.ts";
 import { type Given, inherited, option, setting } from "#alert/options/option-schema.ts";
 import { parseJson, sorted } from "#lib/formats/json.ts";
+import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncateToBytes } from "#lib/formats/truncate.ts";
-import { textAt, valueAt } from "../http/response.ts";
+import { textAt } from "../http/response.ts";
 import { optionTemplate, renderOption, textsIn } from "../options/option-template.ts";
 import type { SectionReader } from "../options/section-reader.ts";
 import { defined } from "../options/tick-options.ts";
@@ -20,7 +21,7 @@ const CONTRACT = {
   account: ["url", "username"],
   maxLengths: { summary: 255, message: 4_096 },
   parseError: ({ value }) =>
-    valueAt(value, "result", "success") === false || valueAt(value, "type") === "exception"
+    propertyAt(value, "result", "success") === false || propertyAt(value, "type") === "exception"
       ? {
           kind: "rejected",
           reason: textAt(value, "result", "msg") || textAt(value, "message") || "no success",

@@ -1,5 +1,6 @@
 /** Redacts secrets from error texts before they become part of an `Outcome`. */
 
+import { percentDecode } from "#lib/http/percent-decode.ts";
 import { isSecretParameter } from "#lib/http/redact-url.ts";
 
 /** Replaces each secret with `***`, including its URL-encoded, JSON and HTML forms. */
@@ -31,7 +32,7 @@ export function secretsOfUrl(url: string): readonly string[] {
     .filter(([name, value]) => isSecretParameter(name) || looksLikeToken(value))
     .map(([, value]) => value);
   const { username, password, search } = parsed;
-  const plain = [username, password].map(decoded);
+  const plain = [username, password].map(percentDecode);
   return [username, password, ...plain, path + search, path, search, ...tokens, ...values];
 }
 
@@ -64,14 +65,6 @@ export function secretsOfHeaders(headers: Readonly<Record<string, string>>): rea
 /** The words in a text that look like tokens, such as an API key in a body template. */
 export function tokensIn(text: string): readonly string[] {
   return text.split(/[^\w.~+/-]+/).filter(looksLikeToken);
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 function looksLikeToken(word: string): boolean {

@@ -37,9 +37,9 @@ import {
   shownLevel,
   spansRules,
 } from "#incidents/links/silencing.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import type { Time } from "#lib/time.ts";
 import type { Matcher } from "#matchers/matcher.ts";
-import { listed } from "#oncall/report/format.ts";
 import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import {
   at,
@@ -206,8 +206,8 @@ function stoppedText(alerts: readonly FiringAlert[], context: ControlsContext): 
   if (spared.length === 0 || acks.some((ack) => ack?.until)) return pauseText(acks);
   const unless = alerts.length > 1 ? ", unless another alert fires" : "";
   if (context.skipped.size > 0)
-    return `${listed(spared)} will not be notified of the acknowledged alerts.`;
-  return `${listed(spared)} will not be notified${unless}.`;
+    return `${formatList(spared)} will not be notified of the acknowledged alerts.`;
+  return `${formatList(spared)} will not be notified${unless}.`;
 }
 
 /** Asks for the visitor's name only after the acknowledgement, so that acknowledging takes one tap. */
@@ -284,7 +284,7 @@ function restNote(all: OpenView["all"], options: readonly SilenceOptions[]): str
   const silenced = options.filter(({ until }) => until !== undefined).length;
   if (silenced === 0) return "";
   const already = `${silenced} of ${all.length} alerts ${silenced === 1 ? "is" : "are"} silenced already.`;
-  return `<p class="foot">${already} Silence mutes only the other ${rest.length}, of ${text(listed(rulesOf(rest)))}, and no later alerts.</p>`;
+  return `<p class="foot">${already} Silence mutes only the other ${rest.length}, of ${text(formatList(rulesOf(rest)))}, and no later alerts.</p>`;
 }
 
 function silenceControl(
@@ -315,7 +315,7 @@ function silenceControl(
     const rules = rulesOf(all);
     return menu("silence", "Silence…", [
       both("silence rules", rules.length > 1 ? "Only these rules," : "Only this rule,"),
-      `<p class="foot wide">That also mutes later alerts of ${text(listed(rules))} in this group, up to the severity ${severity}.</p>`,
+      `<p class="foot wide">That also mutes later alerts of ${text(formatList(rules))} in this group, up to the severity ${severity}.</p>`,
       both("silence", "Every rule of this group,"),
     ]);
   }

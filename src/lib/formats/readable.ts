@@ -36,3 +36,15 @@ function two(count: number, per: number, big: string, small: string): string {
 export function pluralize(count: number, one: string, more = `${one}s`): string {
   return `${count.toLocaleString("en")} ${count === 1 ? one : more}`;
 }
+
+/** Joins the first `max` items: "a, b and 3 more". */
+export function formatFirst(items: readonly string[], max: number, separator = ", "): string {
+  const more = items.length > max ? ` and ${items.length - max} more` : "";
+  return items.slice(0, max).join(separator) + more;
+}
+
+/** "Anna", "Anna and Ben", "Anna, Ben and Chris". */
+export function formatList(names: readonly string[]): string {
+  const last = names.at(-1) ?? "";
+  return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
+}

@@ -5,6 +5,8 @@
  * in the paths of webhooks.
  */
 
+import { percentDecode } from "./percent-decode.ts";
+
 export const MASK = "REDACTED";
 
 const PARTS = /^([a-z][a-z0-9+.-]*:\/\/)([^/?#]*)([^?#]*)(\?[^#]*)?(#.*)?$/is;
@@ -58,18 +60,10 @@ function redactPath(path: string): string {
 
 function redactQuery(query: string): string {
   return query.replace(/([?&;])([^=&;]*)=([^&;]*)/g, (pair, before: string, name: string, value) =>
-    value !== "" && (SECRET_NAME.test(name) || isToken(decoded(value)))
+    value !== "" && (SECRET_NAME.test(name) || isToken(percentDecode(value)))
       ? `${before}${name}=${MASK}`
       : pair,
   );
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 /** Heuristic for tokens: long and random-looking, and not a template expression. */

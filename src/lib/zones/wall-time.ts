@@ -97,7 +97,7 @@ export function isZone(name: string): boolean {
 }
 
 const DAYS = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
-const MONTHS = [
+export const MONTHS = [
   "January",
   "February",
   "March",

@@ -4,6 +4,7 @@ import type { HistoryAssignee } from "#alert/history/entry.ts";
 import type { Coverage } from "#alert/history/ports.ts";
 import { levelName } from "#alert/level.ts";
 import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { incidentsOf, incidentTitle, type ReportedIncident } from "./incidents.ts";
@@ -60,7 +61,7 @@ export function summaryOf(report: Report): Summary {
   }
   const asleep = members.filter((who) => !awake.includes(who));
   const slept =
-    asleep.length === 0 ? [] : [`${listed(asleep.map((who) => nameOf(who, people)))} slept.`];
+    asleep.length === 0 ? [] : [`${formatList(asleep.map((who) => nameOf(who, people)))} slept.`];
   return {
     title: `${countText(night)} woke ${awake.length === 1 ? "1 person" : `${awake.length} people`}`,
     lead: [
@@ -88,7 +89,7 @@ export function gapsOf(report: Report): readonly string[] {
         `The history begins on ${timeText(report, sinceMs)}, so earlier pages are not included.`;
   const members =
     unreachable.length > 0 &&
-    `The latest history of ${listed(unreachable)} could not be copied, so pages may be missing.`;
+    `The latest history of ${formatList(unreachable)} could not be copied, so pages may be missing.`;
   const channels =
     completeSinceMs > fromMs &&
     `Alerts that went to channels only are counted from ${timeText(report, completeSinceMs)}, because the history has reached its size limit.`;
@@ -203,7 +204,7 @@ export interface NoisyRule {
 
 function formatRecipients(notices: Interruption["notices"], people: People): string {
   const namesOf = (some: typeof notices): string =>
-    listed([...new Set(some.map(({ name, who }) => name ?? nameOf(who, people)))]);
+    formatList([...new Set(some.map(({ name, who }) => name ?? nameOf(who, people)))]);
   const arrived = delivered(notices);
   const reached = new Set(arrived.map(({ who }) => who));
   const missed = notices.filter(({ who }) => !reached.has(who));
@@ -260,11 +261,6 @@ const oneLine = (text: string): string => text.replace(/\s+/g, " ").trimEnd();
 export const nameOf = (who: string, people: People): string => people.get(who)?.name ?? who;
 
 const many = (count: number, one: string): string => `${count} ${one}${count === 1 ? "" : "s"}`;
-
-export function listed(names: readonly string[]): string {
-  const last = names.at(-1) ?? "";
-  return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
-}
 
 export function lengthText(ms: number): string {
   if (ms < MINUTE_MS) return `${Math.max(1, Math.round(ms / 1000))} s`;

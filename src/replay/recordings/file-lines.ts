@@ -3,7 +3,7 @@
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import type { Transform } from "node:stream";
-import { errorMessage } from "#lib/errors.ts";
+import { errorCode, errorMessage } from "#lib/errors.ts";
 import { RecordingError } from "./recording-error.ts";
 
 const NEWLINE = 10;
@@ -26,7 +26,7 @@ export async function readStart(path: string): Promise<Uint8Array> {
 }
 
 function openError(path: string, error: unknown): string {
-  const missing = error instanceof Error && "code" in error && error.code === "ENOENT";
+  const missing = errorCode(error) === "ENOENT";
   return `open ${path}: ${missing ? "no such file or directory" : errorMessage(error)}`;
 }
 

@@ -8,6 +8,7 @@
 import type { RuleSettings } from "#api/prometheus.ts";
 import type { TextFile } from "#definitions/kind.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { formatFirst } from "#lib/formats/readable.ts";
 import { ID_LENGTH_MAX } from "#tasks/limits.ts";
 import { type RuleFile, readRuleFile } from "./rule-file.ts";
 import { labelsOf, lacksLogDelay, scriptOfRule } from "./rule-script.ts";
@@ -77,7 +78,9 @@ export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettin
       notes.push(...read.notes);
       if (read.tasks.length + read.recorded.length === 0) notes.push(`${path} contains no rules`);
       if (read.recorded.length > 0)
-        notes.push(`${path}: recording rules stay in Prometheus: ${shown(read.recorded)}`);
+        notes.push(
+          `${path}: recording rules stay in Prometheus: ${formatFirst(read.recorded, NAMED_MAX)}`,
+        );
     } catch (error) {
       errors.push(errorMessage(error));
     }
@@ -87,11 +90,6 @@ export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettin
 
 /** Maximum names listed in a note. The rest are only counted. */
 const NAMED_MAX = 10;
-
-function shown(names: readonly string[]): string {
-  const more = names.length - NAMED_MAX;
-  return names.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
-}
 
 /** Replaces characters that are not allowed in IDs, and dots, which separate the parts. */
 const idPart = (text: string): string => text.replaceAll(/[^-_\p{L}0-9]+/gu, "_");

@@ -3,6 +3,7 @@
 import type { PromSpec } from "#engine/io-ports.ts";
 import type { Evidence, ProbeSpec, QueryNeed, SeriesCount } from "#engine/status/query-needs.ts";
 import type { Clock } from "#lib/clock.ts";
+import { formatFirst } from "#lib/formats/readable.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
@@ -142,12 +143,7 @@ export function describeBlindRules(blind: readonly BlindRule[]): string {
   const causes = [...Map.groupBy(rules, ({ cause }) => cause)]
     .map(([cause, some]) => [cause, some.map(({ task }) => task)] as const)
     .sort(([, a], [, b]) => b.length - a.length)
-    .map(([cause, tasks]) => `${shortened(tasks, RULES_PER_CAUSE_MAX, ", ")} (${cause})`);
+    .map(([cause, tasks]) => `${formatFirst(tasks, RULES_PER_CAUSE_MAX, ", ")} (${cause})`);
   const who = rules.length === 1 ? "1 rule has" : `${rules.length} rules have`;
-  return `${who} no data and cannot fire: ${shortened(causes, CAUSES_MAX, "; ")}. ${EXPECTED}`;
-}
-
-function shortened(items: readonly string[], max: number, separator: string): string {
-  const more = items.length > max ? ` and ${items.length - max} more` : "";
-  return items.slice(0, max).join(separator) + more;
+  return `${who} no data and cannot fire: ${formatFirst(causes, CAUSES_MAX, "; ")}. ${EXPECTED}`;
 }

@@ -21,13 +21,14 @@ export interface PastAlert {
   readonly to: number;
 }
 
-export interface HigherThreshold {
-  /** A description such as `critical above 97`. */
+export interface RuleChange {
+  /** A description, such as `for 5 min` or `only from 08:00 to 18:00`. */
   readonly words: string;
+  /** How many alerts would still have woken someone. */
   readonly leaves: number;
-  /** Number of past alerts for which values are available. */
+  /** How many alerts were considered. */
   readonly of: number;
-  /** Absent if the threshold is not a literal in the script. */
+  /** The edit to the task's script. Absent if it cannot be applied automatically. */
   readonly edit?: ScriptEdit;
 }
 
@@ -36,7 +37,7 @@ export function higherThreshold(
   script: string,
   alert: BacktestAlert,
   past: readonly PastAlert[],
-): HigherThreshold | undefined {
+): RuleChange | undefined {
   const [level] = past.map((one) => one.level).sort();
   const reached = alert.levels.findLast((one) => one.level === level);
   if (reached === undefined || !alert.simple) return undefined;

@@ -19,23 +19,12 @@ import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { BacktestPort, RuleFeature } from "../feature.ts";
 import { NOISY_RULES_MAX } from "../limits.ts";
-import { hoursEdit, type ScriptEdit, startText, waitEdit } from "../threshold/add-for-clause.ts";
+import { hoursEdit, startText, waitEdit } from "../threshold/add-for-clause.ts";
 import { readRule } from "../threshold/from-script.ts";
 import { ThresholdPositions } from "../threshold/threshold-positions.ts";
-import { higherThreshold } from "./higher-threshold.ts";
+import { higherThreshold, type RuleChange } from "./higher-threshold.ts";
 
 type Uses = Runtime & BacktestPort & TaskFeature & RuleFeature;
-
-export interface RuleChange {
-  /** A description, such as `for 5 min` or `only from 08:00 to 18:00`. */
-  readonly words: string;
-  /** How many alerts would still have woken someone. */
-  readonly leaves: number;
-  /** How many alerts were considered. */
-  readonly of: number;
-  /** The edit to the task's script. Absent if it cannot be applied automatically. */
-  readonly edit?: ScriptEdit;
-}
 
 export interface NoisyRule {
   readonly rule: string;

@@ -15,7 +15,7 @@ import type { CallContext, LambdaServices } from "../functions/spec.ts";
 import { freshContext, sharedContext } from "../functions/state.ts";
 import { LAMBDAS_MAX, VARIANTS_MAX } from "../limits.ts";
 import type { Expression, LambdaExpression } from "../syntax/ast.ts";
-import { children, expressionKey, referencesOf } from "../syntax/inspect.ts";
+import { callsOf, expressionKey, nodesOf, referencesOf } from "../syntax/inspect.ts";
 import type { Binding, FieldSlots, Run } from "./binding.ts";
 import { type Compiled, compile, type Source } from "./compiler.ts";
 import { type Evaluated, interpret } from "./interpreter.ts";
@@ -97,10 +97,10 @@ export class Lambda {
   constructor(expression: Expression) {
     this.expression = expression;
     this.references = referencesOf(expression);
-    const calls = callsOf(expression);
+    const calls = [...new Set(callsOf(expression).map(({ name }) => name))];
     this.isStateful = statefulCallsOf(expression).length > 0;
     this.isPure = calls.every((name) => builtins.get(name)?.pure === true && !USES_ZONE.has(name));
-    this.#nested = nestedLambdas(expression);
+    this.#nested = [...new Set(nodesOf(expression, "lambda"))];
     this.stateKeys = this.isStateful
       ? [expression, ...this.#nested.map(({ body }) => body)].map(stateKeyOf)
       : NO_KEYS;
@@ -342,26 +342,6 @@ const USES_ZONE: ReadonlySet<string> = new Set(
     .filter(({ pure, signatures }) => pure && signatures.some(({ kind }) => kind === "context"))
     .map(({ name }) => name),
 );
-
-function callsOf(root: Expression): readonly string[] {
-  const names = new Set<string>();
-  const visit = (node: Expression): void => {
-    if (node.kind === "call") names.add(node.name);
-    children(node).forEach(visit);
-  };
-  visit(root);
-  return [...names];
-}
-
-function nestedLambdas(root: Expression): readonly LambdaExpression[] {
-  const found = new Set<LambdaExpression>();
-  const visit = (node: Expression): void => {
-    if (node.kind === "lambda") found.add(node);
-    children(node).forEach(visit);
-  };
-  visit(root);
-  return [...found];
-}
 
 /** Locates each reference in a point's fields and tags, or else in the extra scope. */
 function fieldSlotsOf(

@@ -90,24 +90,24 @@ export function measure(
 
 /** Returns the distinct fields and tags that an expression references, in source order. */
 export function referencesOf(root: Expression): readonly string[] {
-  const names = new Set<string>();
-  const visit = (node: Expression): void => {
-    if (node.kind === "reference") names.add(node.name);
-    else children(node).forEach(visit);
-  };
-  visit(root);
-  return [...names];
+  return [...new Set(nodesOf(root, "reference").map(({ name }) => name))];
 }
 
 /** Returns the function calls in an expression, in source order. */
 export function callsOf(root: Expression): readonly Call[] {
-  const calls: Call[] = [];
+  return nodesOf(root, "call");
+}
+
+/** Returns the nodes of one kind in an expression, in source order. */
+export function nodesOf<K extends Expression["kind"]>(root: Expression, kind: K) {
+  type Found = Extract<Expression, { kind: K }>;
+  const found: Found[] = [];
   const visit = (node: Expression): void => {
-    if (node.kind === "call") calls.push(node);
+    if (node.kind === kind) found.push(node as Found);
     children(node).forEach(visit);
   };
   visit(root);
-  return calls;
+  return found;
 }
 
 /**

@@ -5,8 +5,9 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { AckBody } from "#api/acks.ts";
-import { formatList, skippedText } from "#api/notification-text.ts";
+import { skippedText } from "#api/notification-text.ts";
 import type { Snooze } from "#domain/snooze.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";

@@ -1,9 +1,10 @@
 /** Warnings above the alert list about failing or missing handlers. */
 
 import type { HandlerHealth } from "#api/handlers.ts";
-import { formatList, hasFailed, wasSent } from "#api/notification-text.ts";
+import { hasFailed, wasSent } from "#api/notification-text.ts";
 import { SERVICE_DISABLED } from "#domain/api-error-texts.ts";
 import { isOfRoute } from "#domain/service-names.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateMessage, truncateName } from "../components/name.tsx";

@@ -1,7 +1,8 @@
 /** Who has an incident and who could not be reached, with the buttons to respond to it. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { assigneeStatement, formatList } from "#api/notification-text.ts";
+import { assigneeStatement } from "#api/notification-text.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { timeWords } from "../acks/ack-format.ts";
 import { ReassignButton } from "../acks/reassign-button.tsx";

@@ -2,8 +2,8 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Ack } from "#api/acks.ts";
-import { formatList } from "#api/notification-text.ts";
 import type { Person, Swap } from "#api/oncall.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import type { ApiError } from "../api/api.ts";
 import { useRestoreFocus } from "../components/focus.ts";
 import { FormError, RadioGroup } from "../components/form.tsx";

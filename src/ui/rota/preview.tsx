@@ -1,8 +1,8 @@
 /** Previews four weeks of a rota, with its gaps and the changes from the saved version. */
 
-import { formatList } from "#api/notification-text.ts";
 import type { Person, Rota } from "#api/oncall.ts";
 import { withNames } from "#domain/gap-text.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";

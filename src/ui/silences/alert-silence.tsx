@@ -2,8 +2,8 @@
 
 import { useState } from "preact/hooks";
 import { formatLevelCounts } from "#api/level-counts.ts";
-import { formatList } from "#api/notification-text.ts";
 import type { Matcher } from "#api/silences.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import { oneOf } from "#matchers/by-id.ts";
 import { asLabelMatcher, isSameMatcher } from "#matchers/matcher.ts";
 import { formatMatcher } from "#matchers/syntax.ts";

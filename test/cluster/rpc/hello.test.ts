@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import { WireError } from "#cluster/ports.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import {
-  bytesToUuid,
   commonVersion,
   decodeHello,
   encodeHello,
@@ -12,6 +11,7 @@ import {
   parseMemberId,
   uuidToBytes,
 } from "#cluster/transport/hello.ts";
+import { formatUuid } from "#lib/uuid.ts";
 import fc from "#test/support/fc.ts";
 
 const golden: Hello = {
@@ -106,7 +106,7 @@ test.each([
 
 test("a UUID converts to bytes and back, and invalid text is rejected", () => {
   const text = "0b1c5e0e-7a1e-4b53-9a2e-2b8b7a3c1d11";
-  expect(bytesToUuid(uuidToBytes(text))).toBe(text);
+  expect(formatUuid(uuidToBytes(text))).toBe(text);
   expect(parseMemberId(text.toUpperCase())).toBe(text as never);
   expect(parseMemberId("node-1")).toBeUndefined();
   expect(() => uuidToBytes(`${text}0`)).toThrow(WireError);

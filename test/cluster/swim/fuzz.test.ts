@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { ByteWriter } from "#cluster/messages/bytes.ts";
-import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
+import { IdTable } from "#cluster/messages/member-id.ts";
 import { type GossipRecord, writeRecord } from "#cluster/messages/registry.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { PacketCodec } from "#cluster/swim/packets/packet.ts";
@@ -11,6 +11,7 @@ import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { encodeFrame } from "#cluster/transport/frame.ts";
 import { encodeHello } from "#cluster/transport/hello.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import { GossipCluster } from "#test/sim/world/gossip-cluster.ts";
 import { memberA, profileA } from "./sample-records.ts";
 
@@ -131,7 +132,7 @@ test("well-formed but false messages cannot make the state machine throw or exce
 /** A well-formed record about anybody, ourselves too, with any numbers. */
 function lie(random: SeededRandom, ids: readonly MemberId[]): GossipRecord {
   const known = ids[random.below(ids.length)] ?? memberA;
-  const id = random.below(4) === 0 ? randomUuid(random.bytes(16)) : known;
+  const id = random.below(4) === 0 ? uuid4(random) : known;
   const number = (): number => (random.below(2) === 0 ? random.below(4) : random.u32());
   const version = { epoch: number(), incarnation: number() };
   const reason = random.below(2) === 0 ? "silent" : "refused";
@@ -144,7 +145,7 @@ function lie(random: SeededRandom, ids: readonly MemberId[]): GossipRecord {
       return { kind: "left", version, id };
     case 3:
       // Being removed is what the operator may do to us; about others it is just a fact.
-      return { kind: "removed", epoch: number(), id: randomUuid(random.bytes(16)), remover: known };
+      return { kind: "removed", epoch: number(), id: uuid4(random), remover: known };
     default:
       return { kind: "alive", version, profile: { ...profileA, id, boot: BigInt(random.u32()) } };
   }

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { ByteWriter } from "#cluster/messages/bytes.ts";
-import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
+import { IdTable } from "#cluster/messages/member-id.ts";
 import type { SyncEntry } from "#cluster/messages/sync.ts";
 import { BroadcastQueue, sendLimit } from "#cluster/swim/dissemination/broadcast-queue.ts";
 import { decideJoin, makeOffer, parseOffer } from "#cluster/swim/join-rules.ts";
@@ -21,6 +21,7 @@ import {
 import { MemberTable } from "#cluster/swim/table.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import fc from "#test/support/fc.ts";
 import { memberA, memberB, memberC, profileA, profileB } from "./sample-records.ts";
 
@@ -186,7 +187,7 @@ describe("member table", () => {
       new MemberTable(new IdTable(), memberA),
       new MemberTable(new IdTable(), memberA),
     ];
-    const ids = Array.from({ length: 20 }, () => randomUuid(random.bytes(16)));
+    const ids = Array.from({ length: 20 }, () => uuid4(random));
     for (const id of ids) one.add(id, state(3, 0), 0);
     for (const id of ids.toReversed()) {
       const entry = two.add(id, state(1, 2), 0);
@@ -203,7 +204,7 @@ describe("member table", () => {
     const table = new MemberTable(new IdTable(), memberA);
     table.add(memberA, ALIVE_STATE, 0);
     const random = new SeededRandom(2);
-    for (let i = 0; i < 9; i++) table.add(randomUuid(random.bytes(16)), ALIVE_STATE, 0);
+    for (let i = 0; i < 9; i++) table.add(uuid4(random), ALIVE_STATE, 0);
     const picked = table.pick(random, 20);
     expect(new Set(picked).size).toBe(9);
     expect(picked.some(({ id }) => id === memberA)).toBe(false);
@@ -212,8 +213,8 @@ describe("member table", () => {
 
   test("exactly three members keep trying to contact each dead member", () => {
     const random = new SeededRandom(3);
-    const ids = Array.from({ length: 12 }, () => randomUuid(random.bytes(16)));
-    const dead = randomUuid(random.bytes(16));
+    const ids = Array.from({ length: 12 }, () => uuid4(random));
+    const dead = uuid4(random);
     let first = 0;
     for (const self of ids) {
       const table = new MemberTable(new IdTable(), self);
@@ -226,12 +227,12 @@ describe("member table", () => {
 
   test("over several rounds, every member gets a turn to contact each dead member", () => {
     const random = new SeededRandom(4);
-    const ids = Array.from({ length: 12 }, () => randomUuid(random.bytes(16)));
-    const self = randomUuid(random.bytes(16));
+    const ids = Array.from({ length: 12 }, () => uuid4(random));
+    const self = uuid4(random);
     const table = new MemberTable(new IdTable(), self);
     for (const id of [self, ...ids]) table.add(id, ALIVE_STATE, 0);
     const targets = Array.from({ length: 20 }, () =>
-      table.add(randomUuid(random.bytes(16)), { ...ALIVE_STATE, rank: 2 }, 0),
+      table.add(uuid4(random), { ...ALIVE_STATE, rank: 2 }, 0),
     );
     for (const target of targets) {
       const turns = Array.from({ length: 30 }, (_, turn) => table.amongFirst(target, 3, turn));

@@ -6,10 +6,10 @@
  * later are left to the healing.
  */
 
-import { randomUuid } from "#cluster/messages/member-id.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { SendFailure } from "#cluster/swim/io.ts";
 import { SeededRandom, shuffle } from "#lib/random.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import type { Endpoints } from "../world/endpoints.ts";
 import { pair } from "../world/network.ts";
 import { SimMember, type World } from "../world/sim-member.ts";
@@ -17,6 +17,8 @@ import { lie } from "./liar.ts";
 import type { Operator } from "./operator.ts";
 import { padProfile } from "./pad-profile.ts";
 import type { Fault } from "./plan.ts";
+
+const uuidOf = (bytes) => uuid4({ bytes: () => bytes.slice(0, 16) });
 
 export interface Stage {
   readonly world: World;
@@ -249,7 +251,7 @@ function replaceMachine(stage: Stage, target: SimMember, fault: Fault, later: La
   later(() => {
     const { world, members } = stage;
     const random = new SeededRandom(fault.salt);
-    const ids = [randomUuid(random.bytes(16)), randomUuid(random.bytes(16))] as const;
+    const ids = [uuid4(random), uuid4(random)] as const;
     const fresh = new SimMember(world, members.length, ids[0], ids[1]);
     fresh.redundancy = target.redundancy;
     fresh.keys = target.keys;
@@ -275,7 +277,7 @@ function clone(stage: Stage, target: SimMember, fault: Fault, later: Later): voi
   if ((stage.mover ?? target) !== target) return;
   stage.mover = target;
   const index = 1_000 + stage.clones.length;
-  const copy = new SimMember(world, index, target.id, randomUuid(new Uint8Array(16)));
+  const copy = new SimMember(world, index, target.id, uuidOf(new Uint8Array(16)));
   copy.role = "clone";
   copy.disk = target.disk;
   copy.keys = target.keys;
@@ -290,7 +292,7 @@ function clone(stage: Stage, target: SimMember, fault: Fault, later: Later): voi
 export function formStrangers(stage: Stage): void {
   for (let i = 0; i < 2; i++) {
     const bytes = new Uint8Array(16).fill(0x70 + i);
-    const stranger = new SimMember(stage.world, 2_000 + i, randomUuid(bytes), randomUuid(bytes));
+    const stranger = new SimMember(stage.world, 2_000 + i, uuidOf(bytes), uuidOf(bytes));
     stranger.role = "stranger";
     stranger.start();
     stage.strangers.push(stranger);

@@ -9,12 +9,12 @@
  */
 
 import { ByteWriter } from "#cluster/messages/bytes.ts";
-import { randomUuid } from "#cluster/messages/member-id.ts";
 import { type Profile, REMOVED, type Version } from "#cluster/messages/message.ts";
 import { type GossipRecord, readRecord, writeRecord } from "#cluster/messages/registry.ts";
 import type { Address, MemberId } from "#cluster/ports.ts";
 import { PacketCodec } from "#cluster/swim/packets/packet.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import type { Host, Wire } from "../world/network.ts";
 import type { SimMember } from "../world/sim-member.ts";
 import type { Stage } from "./faults.ts";
@@ -204,7 +204,7 @@ class Liar implements Host {
 
   #ghost(): GossipRecord {
     const random = this.#random;
-    const id = randomUuid(random.bytes(16));
+    const id = uuid4(random);
     this.#ghosts.push(id);
     this.#stage.liedAbout.add(id);
     const [model] = this.#known;

@@ -1,10 +1,11 @@
 /** The members of one run, on virtual time, and the means to call and kill them. */
 
-import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
+import { IdTable } from "#cluster/messages/member-id.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { LAN } from "#cluster/swim/options.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import { CALM, Network } from "../world/network.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { SimMember, type World } from "../world/sim-member.ts";
@@ -42,7 +43,7 @@ export class SimCluster {
       onStep: () => {},
       program: (member) => new Server(world, member, depsOf(member)),
     };
-    const uuid = (): MemberId => randomUuid(this.random.bytes(16));
+    const uuid = (): MemberId => uuid4(this.random);
     for (let i = 0; i < size; i++) this.members.push(new SimMember(world, i, uuid(), uuid()));
   }
 

@@ -6,10 +6,11 @@
  */
 
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
-import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
+import { IdTable } from "#cluster/messages/member-id.ts";
 import { LAN } from "#cluster/swim/options.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import { AlertRun, programOf } from "../alert-run.ts";
 import type { AlertProgram } from "../faults/alert-program.ts";
 import type { Operator } from "../faults/operator.ts";
@@ -103,8 +104,8 @@ export class AlertCluster {
   }
 
   newMember(redundancy = 2): SimMember {
-    const id = randomUuid(this.random.bytes(16));
-    const clusterId = randomUuid(this.random.bytes(16));
+    const id = uuid4(this.random);
+    const clusterId = uuid4(this.random);
     const member = new SimMember(this.world, this.members.length, id, clusterId);
     member.redundancy = redundancy;
     member.driftPpm = this.random.below(1_001) - 500;

@@ -1,11 +1,12 @@
 /** A simulated cluster that runs only membership and gossip, and that a test drives step by step. */
 
-import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
+import { IdTable } from "#cluster/messages/member-id.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
 import { LAN, type SwimOptions } from "#cluster/swim/options.ts";
 import type { Crypto } from "#cluster/swim/packets/crypto.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { SeededRandom } from "#lib/random.ts";
+import { uuid4 } from "#lib/uuid.ts";
 import { add } from "../faults/operator.ts";
 import { Network } from "./network.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -44,8 +45,8 @@ export class GossipCluster {
   }
 
   newMember(): SimMember {
-    const id = randomUuid(this.random.bytes(16));
-    const clusterId = randomUuid(this.random.bytes(16));
+    const id = uuid4(this.random);
+    const clusterId = uuid4(this.random);
     const member = new SimMember(this.world, this.members.length, id, clusterId);
     this.members.push(member);
     return member;
