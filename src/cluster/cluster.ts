@@ -75,11 +75,6 @@ export interface ClusterSetup extends SwimSetup {
    */
   readonly onRemoved?: () => void;
   /**
-   * Called after the process was paused, so that notifications can be held back until it has caught
-   * up.
-   */
-  readonly onStall?: (ms: number) => void;
-  /**
    * Called when another live process has this member's ID. This process must stop acting as that
    * member.
    */
@@ -174,11 +169,6 @@ export class Cluster implements Membership {
   /** The port bound for gossip; 0 before `open`. */
   get port(): number {
     return this.#address.port;
-  }
-
-  /** Local health score, from 0 (healthy) to 7. */
-  get health(): number {
-    return this.#swim.health.score;
   }
 
   /**
@@ -486,7 +476,7 @@ export class Cluster implements Membership {
   }
 
   #onAction(action: Action): void {
-    const { log, onRemoved, onStall } = this.#setup;
+    const { log, onRemoved } = this.#setup;
     switch (action.kind) {
       case "view":
         this.#publishView();
@@ -505,9 +495,6 @@ export class Cluster implements Membership {
         this.#clusterIdChanged().catch((error: unknown) =>
           log.error("cluster ID could not be saved", { err: errorMessage(error) }),
         );
-        return;
-      case "stalled":
-        onStall?.(action.ms);
         return;
       case "duplicate":
         this.duplicateOf = action.api;

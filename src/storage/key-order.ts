@@ -53,16 +53,12 @@ export interface Bounds {
   readonly to: string | undefined;
 }
 
-/** Combines the prefix, cursor and direction into bounds. */
+/** Combines the prefix and cursor into bounds. */
 export function boundsOf(range: RangeOptions): Bounds {
   const prefix = range.prefix === "" ? undefined : range.prefix;
   const end = prefix === undefined ? undefined : prefixEnd(prefix);
   const { after } = range;
   if (after === undefined) return { from: prefix, fromInclusive: true, to: end };
-  if (range.reverse === true) {
-    const to = end === undefined || compareKeys(after, end) < 0 ? after : end;
-    return { from: prefix, fromInclusive: true, to };
-  }
   if (prefix !== undefined && compareKeys(after, prefix) < 0)
     return { from: prefix, fromInclusive: true, to: end };
   return { from: after, fromInclusive: false, to: end };

@@ -47,9 +47,6 @@ export interface StorageCounters {
   readonly commits: number;
   readonly flushes: number;
   readonly writes: number;
-  /** Numbers of rejected commits and of failed flushes. */
-  readonly rejected: number;
-  readonly flushFailures: number;
 }
 
 interface Waiting {
@@ -78,7 +75,7 @@ export class SqliteStore implements Store {
     read: (text, parameters) => this.#read(text, parameters),
   };
   readonly #statements = new Map<string, Statement<Row, string[]>>();
-  readonly #counters = { commits: 0, flushes: 0, writes: 0, rejected: 0, flushFailures: 0 };
+  readonly #counters = { commits: 0, flushes: 0, writes: 0 };
 
   /** The commits in the open transaction. */
   #waiting: Waiting[] = [];
@@ -179,15 +176,10 @@ export class SqliteStore implements Store {
         else this.#flushing.group.push({ resolve, reject });
         return;
       }
-      try {
-        const encoded = encodeWrites(writes, (table) => this.#kinds.has(table));
-        this.#apply(encoded);
-        this.#counters.writes += encoded.length;
-        this.#enqueue({ resolve, reject }, encoded, !options?.mayWait && waitsForDisk(writes));
-      } catch (error) {
-        this.#counters.rejected++;
-        throw error;
-      }
+      const encoded = encodeWrites(writes, (table) => this.#kinds.has(table));
+      this.#apply(encoded);
+      this.#counters.writes += encoded.length;
+      this.#enqueue({ resolve, reject }, encoded, !options?.mayWait && waitsForDisk(writes));
     });
   }
 
@@ -463,8 +455,6 @@ export class SqliteStore implements Store {
   }
 
   #reject(group: readonly Waiting[], error: StorageError): void {
-    this.#counters.flushFailures++;
-    this.#counters.rejected += group.length;
     this.#log.error("failed to write changes to disk", {
       path: this.#path,
       commits: group.length,
@@ -537,11 +527,10 @@ function waitsForDisk(writes: readonly Write[]): boolean {
 
 function rangeQuery(select: string, range: RangeOptions): [string, string[]] {
   const [sql, parameters] = conditions(select, range);
-  const order = range.reverse === true ? " ORDER BY key DESC" : " ORDER BY key";
   const { limit = -1, offset = 0 } = range;
-  if (limit < 0 && offset === 0) return [sql + order, parameters];
+  if (limit < 0 && offset === 0) return [`${sql} ORDER BY key`, parameters];
   const page = " LIMIT CAST(? AS INTEGER) OFFSET CAST(? AS INTEGER)";
-  return [sql + order + page, [...parameters, String(limit), String(offset)]];
+  return [`${sql} ORDER BY key${page}`, [...parameters, String(limit), String(offset)]];
 }
 
 function conditions(select: string, range: RangeOptions): [string, string[]] {

@@ -44,12 +44,11 @@ export interface Write {
 
 export interface RangeOptions {
   readonly prefix?: string;
-  /** Exclusive start key: the lower bound, or the upper bound if `reverse` is set. */
+  /** Exclusive lower bound. */
   readonly after?: string;
   readonly limit?: number;
   /** Number of rows to skip. */
   readonly offset?: number;
-  readonly reverse?: boolean;
 }
 
 export interface Table<T> {

@@ -211,16 +211,14 @@ describe("writing", () => {
     const big = "x".repeat(60_000);
     const written = Math.floor(LOG_BUFFER_BYTES_MAX / 60_050) + 10;
     for (let i = 0; i < written; i++) writer.log.info("big", { i, big });
-    const { dropped, lines: taken } = writer.counters();
-    expect(dropped).toBeGreaterThan(0);
-    expect(dropped + taken).toBe(written);
     clock.advance(LOG_FLUSH_MS);
-    await until(() => lines().at(-1)?.includes("too slow") === true || lines().length > taken);
+    await until(() => lines().some((line) => line.includes("log lines were dropped")));
     await writer.close();
     const report = lines().filter((line) => line.includes("log lines were dropped"));
     expect(report.length).toBe(1);
+    const dropped = written - (lines().length - 1);
+    expect(dropped).toBeGreaterThan(0);
     expect(report[0]).toEndWith(` lines=${dropped}`);
-    expect(lines().length).toBe(taken + 1);
   });
 
   test("after close nothing is written and nothing breaks", async () => {

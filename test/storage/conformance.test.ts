@@ -173,7 +173,7 @@ describe.each(STORES)("$name store", ({ create, restore }) => {
       maxLength: 4,
     });
     const range = fc.record(
-      { prefix: key, after: key, limit: fc.nat(5), offset: fc.nat(5), reverse: fc.boolean() },
+      { prefix: key, after: key, limit: fc.nat(5), offset: fc.nat(5) },
       { requiredKeys: [] },
     );
     await fc.assert(
@@ -200,10 +200,8 @@ describe.each(STORES)("$name store", ({ create, restore }) => {
 
 function expectedRange(keys: readonly string[], range: RangeOptions): string[] {
   const order = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
-  const { after, limit = keys.length, offset = 0, prefix = "", reverse } = range;
+  const { after, limit = keys.length, offset = 0, prefix = "" } = range;
   let found = keys.filter((k) => k.startsWith(prefix)).sort(order);
-  if (reverse === true) found.reverse();
-  if (after !== undefined)
-    found = found.filter((k) => (reverse === true ? order(k, after) < 0 : order(k, after) > 0));
+  if (after !== undefined) found = found.filter((k) => order(k, after) > 0);
   return found.slice(offset, offset + limit);
 }

@@ -73,7 +73,6 @@ test("an unreadable row moves to another table, and is still reported after a re
 
 test.each([
   [{ limit: 2 }, "de"],
-  [{ limit: 3, reverse: true }, "ed"],
   [{ limit: 1, offset: 1 }, "d"],
 ])("a page of %j is filled with the rows after unreadable ones", async (range, keys) => {
   const open = await damaged(`UPDATE plain SET value = '' WHERE key < 'd' -- ${keys}`);

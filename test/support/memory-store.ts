@@ -111,13 +111,7 @@ class SortedText {
     if (!bounds.fromInclusive && this.#keys[first] === bounds.from) first++;
     const end = bounds.to === undefined ? this.#keys.length : this.#lowerBound(bounds.to);
     const { limit = Number.POSITIVE_INFINITY, offset = 0 } = range;
-    const keys = this.#keys.slice(
-      range.reverse === true ? Math.max(first, end - offset - limit) : first + offset,
-      range.reverse === true
-        ? Math.max(first, end - offset)
-        : Math.min(end, first + offset + limit),
-    );
-    if (range.reverse === true) keys.reverse();
+    const keys = this.#keys.slice(first + offset, Math.min(end, first + offset + limit));
     return keys.map((key) => [key, this.#values.get(key) ?? ""] as const);
   }
 

@@ -44,11 +44,6 @@ export class BatchQuery {
     this.#after = formatTail(select);
   }
 
-  /** Interval of the time dimension, or `undefined`. */
-  get interval(): DurationNs | undefined {
-    return this.#options.dimensions.find((dimension) => dimension.kind === "time")?.interval;
-  }
-
   /**
    * A query with one row for each of this query's series that has any field. It is `undefined` if
    * the result is not one series for each set of tags.

@@ -90,10 +90,6 @@ export class ByteReader {
     this.#end = end;
   }
 
-  get end(): number {
-    return this.#end;
-  }
-
   get left(): number {
     return this.#end - this.at;
   }

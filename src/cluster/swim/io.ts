@@ -115,10 +115,7 @@ export type Action =
   | { readonly kind: "duplicate"; readonly api: string }
   /** A newer process at the address `api` has announced this member's ID, and will stop clustering. */
   | { readonly kind: "claimed"; readonly api: string }
-  /**
-   * The process was paused for `ms`. Notifications are held back until it has caught up with its
-   * peers.
-   */
+  /** The process was paused for `ms`. */
   | { readonly kind: "stalled"; readonly ms: number }
   | { readonly kind: "checked"; readonly check: number; readonly outcome: PathOutcome }
   /** LEFT was sent to all live members, or the time limit has passed. The sockets can be closed. */

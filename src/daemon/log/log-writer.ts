@@ -35,12 +35,6 @@ export function levelAtLeast(level: LogLevel, minimum: LogLevel): boolean {
   return RANK[level] >= RANK[minimum];
 }
 
-export interface LogCounters {
-  readonly lines: number;
-  readonly dropped: number;
-  readonly writeErrors: number;
-}
-
 export class LogWriter {
   /** Logs through this writer. */
   readonly log: Log;
@@ -51,7 +45,6 @@ export class LogWriter {
   readonly #ownsFile: boolean;
   readonly #sessions = new Set<(entry: StampedEntry) => void>();
   readonly #recent = new RecentEntries();
-  readonly #counters = { lines: 0, dropped: 0, writeErrors: 0 };
   #threshold: LogLevel;
   #lines: string[] = [];
   #bytes = 0;
@@ -110,10 +103,6 @@ export class LogWriter {
     return this.#recent.list();
   }
 
-  counters(): LogCounters {
-    return { ...this.#counters };
-  }
-
   /** Writes all buffered lines synchronously. Used at exit. */
   flush(): void {
     this.#cancelFlush?.();
@@ -166,11 +155,9 @@ export class LogWriter {
   #append(entry: StampedEntry): void {
     const line = `${formatLogfmt(entry)}\n`;
     if (this.#bytes + line.length > LOG_BUFFER_BYTES_MAX) {
-      this.#counters.dropped++;
       this.#droppedSince++;
       return;
     }
-    this.#counters.lines++;
     this.#lines.push(line);
     this.#bytes += line.length;
     if (this.#writing === undefined)
@@ -196,7 +183,6 @@ export class LogWriter {
         });
         return;
       } else {
-        this.#counters.writeErrors++;
         this.#written = chunk.length;
       }
       if (this.#written < chunk.length) return this.#writeRest(chunk);
@@ -235,7 +221,6 @@ export class LogWriter {
       for (let at = 0; at < chunk.length; ) at += writeSync(this.#file, chunk, at);
     } catch {
       // At exit there is nowhere to report the error, and a full pipe must not block the exit.
-      this.#counters.writeErrors++;
     }
   }
 }

@@ -59,15 +59,6 @@ export class SectionReader {
     return new SectionReader(typeof value === "object" && value !== null ? value : {});
   }
 
-  /** The tables of a list. */
-  tables(key: string): readonly SectionReader[] {
-    const value = this.#values.get(key);
-    const items: readonly unknown[] = Array.isArray(value) ? value : [];
-    return items.flatMap((item) =>
-      typeof item === "object" && item !== null ? [new SectionReader(item)] : [],
-    );
-  }
-
   /** A table with values of any kind. */
   map(key: string): Readonly<Record<string, unknown>> {
     const value = this.#values.get(key);

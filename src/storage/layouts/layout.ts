@@ -117,7 +117,6 @@ function rowsIn(layout: Layout, range: RangeOptions): (readonly [string, string]
     );
   };
   const found = sortByKey([...layout.rows()].filter(isIn));
-  if (range.reverse === true) found.reverse();
   const { offset = 0, limit = found.length } = range;
   return found.slice(offset, offset + limit);
 }
