@@ -97,3 +97,28 @@ export function FormButtons({ action, disabled, onCancel, command }: FormButtons
     </div>
   );
 }
+
+interface DropdownProps {
+  readonly label: ComponentChildren;
+  /** The class of the label. */
+  readonly class?: string;
+  readonly value: string | number | undefined;
+  readonly onChange: (value: string) => void;
+  readonly inputRef?: Ref<HTMLSelectElement>;
+  /** The options. */
+  readonly children: ComponentChildren;
+}
+
+export function Dropdown({ label, class: look, onChange, inputRef, ...rest }: DropdownProps) {
+  return (
+    <label class={look}>
+      {label}{" "}
+      <select
+        class="field"
+        ref={inputRef ?? null}
+        {...rest}
+        onChange={({ currentTarget }) => onChange(currentTarget.value)}
+      />
+    </label>
+  );
+}

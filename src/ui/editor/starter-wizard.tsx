@@ -6,7 +6,7 @@ import type { FormValues } from "#api/rule-form.ts";
 import { ANY_RESULT, EACH_SERIES, numericFields } from "#api/rule-terms.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
-import { RadioGroup } from "../components/form.tsx";
+import { Dropdown, RadioGroup } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { useKept } from "../components/use-kept.ts";
 import { TextField } from "../routes/fields.tsx";
@@ -276,20 +276,13 @@ interface SelectProps<T> {
 
 function Select<T extends string>({ label, options, value, onChange }: SelectProps<T>) {
   return (
-    <label>
-      <span>{label}</span>
-      <select
-        class="field"
-        value={value}
-        onChange={({ currentTarget }) => onChange(currentTarget.value as T)}
-      >
-        {options.map(([option, text]) => (
-          <option key={option} value={option}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </label>
+    <Dropdown label={<span>{label}</span>} value={value} onChange={(value) => onChange(value as T)}>
+      {options.map(([option, text]) => (
+        <option key={option} value={option}>
+          {text}
+        </option>
+      ))}
+    </Dropdown>
   );
 }
 

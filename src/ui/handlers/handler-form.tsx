@@ -6,7 +6,7 @@ import { kindName } from "#domain/service-names.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { FormError, InputField } from "../components/form.tsx";
+import { Dropdown, FormError, InputField } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { useNight } from "../components/night.tsx";
 import { useRoutedTopics } from "../routes/use-routed-topics.ts";
@@ -142,26 +142,24 @@ interface CommonFieldsProps {
 function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps) {
   return (
     <>
-      <label class="why by">
-        Kind
-        <select
-          class="field"
-          value={draft.kind}
-          onChange={({ currentTarget }) => change({ kind: currentTarget.value })}
-        >
-          <option value="">Select…</option>
-          {kinds
-            .toSorted(
-              (a, b) =>
-                Number(b.isOn) - Number(a.isOn) || kindName(a.name).localeCompare(kindName(b.name)),
-            )
-            .map(({ name, isOff }) => (
-              <option key={name} value={name}>
-                {isOff ? `${kindName(name)} (disabled)` : kindName(name)}
-              </option>
-            ))}
-        </select>
-      </label>
+      <Dropdown
+        label="Kind"
+        class="why by"
+        value={draft.kind}
+        onChange={(value) => change({ kind: value })}
+      >
+        <option value="">Select…</option>
+        {kinds
+          .toSorted(
+            (a, b) =>
+              Number(b.isOn) - Number(a.isOn) || kindName(a.name).localeCompare(kindName(b.name)),
+          )
+          .map(({ name, isOff }) => (
+            <option key={name} value={name}>
+              {isOff ? `${kindName(name)} (disabled)` : kindName(name)}
+            </option>
+          ))}
+      </Dropdown>
       {isNew && (
         <>
           <InputField

@@ -7,6 +7,7 @@ import { usePolled } from "../api/polled.ts";
 import { useCanCreate, useCanRespond } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CliHint } from "../components/cli-hint.tsx";
+import { Dropdown } from "../components/form.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
@@ -302,22 +303,18 @@ function Zones(props: { rotas: readonly Schedule[]; route: Route; zone: string }
   const { rotas, route, zone } = props;
   const zones = [...new Set([browserZone(), ...rotas.map((rota) => rota.zone), "UTC", zone])];
   return (
-    <label class="zone">
-      <span>Time zone</span>
-      <select
-        class="field"
-        value={zone}
-        onChange={({ currentTarget: { value } }) =>
-          updateRoute(route, { zone: value === browserZone() ? "" : value })
-        }
-      >
-        {zones.map((one) => (
-          <option key={one} value={one}>
-            {zoneCity(one)}
-          </option>
-        ))}
-      </select>
-    </label>
+    <Dropdown
+      label={<span>Time zone</span>}
+      class="zone"
+      value={zone}
+      onChange={(value) => updateRoute(route, { zone: value === browserZone() ? "" : value })}
+    >
+      {zones.map((one) => (
+        <option key={one} value={one}>
+          {zoneCity(one)}
+        </option>
+      ))}
+    </Dropdown>
   );
 }
 

@@ -7,6 +7,7 @@ import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useOwnName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { Dropdown } from "../components/form.tsx";
 import { formatDuration } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
@@ -99,25 +100,18 @@ export function PageForm({
       <ErrorMessage text={errorText} />
       <p class="go lonely">
         {targets.length > 1 && (
-          <label>
-            Recipient{" "}
-            <select
-              class="field"
-              value={target ? keyOf(target) : ""}
-              onChange={({ currentTarget }) => choose(currentTarget.value)}
-            >
-              {target === undefined && <option value="">Choose…</option>}
-              {[...Map.groupBy(targets, ({ kind }) => GROUPS[kind])].map(([label, some]) => (
-                <optgroup key={label} label={label}>
-                  {some.map((one) => (
-                    <option key={one.id} value={keyOf(one)}>
-                      {escapeHidden(one.name)}
-                    </option>
-                  ))}
-                </optgroup>
-              ))}
-            </select>
-          </label>
+          <Dropdown label="Recipient" value={target ? keyOf(target) : ""} onChange={choose}>
+            {target === undefined && <option value="">Choose…</option>}
+            {[...Map.groupBy(targets, ({ kind }) => GROUPS[kind])].map(([label, some]) => (
+              <optgroup key={label} label={label}>
+                {some.map((one) => (
+                  <option key={one.id} value={keyOf(one)}>
+                    {escapeHidden(one.name)}
+                  </option>
+                ))}
+              </optgroup>
+            ))}
+          </Dropdown>
         )}
         <label>
           Message{" "}

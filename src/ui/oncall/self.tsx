@@ -2,6 +2,7 @@
 
 import type { Person } from "#api/oncall.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
+import { Dropdown } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { findPerson } from "./schedule.ts";
 
@@ -30,16 +31,13 @@ export function PersonPicker({ self, people }: { self: Self; people: readonly Pe
     setName(isClear ? (chosen?.name ?? id) : id);
   };
   return (
-    <label class="own-name">
-      Your name{" "}
-      <select class="field" value="" onChange={({ currentTarget }) => choose(currentTarget.value)}>
-        <option value="">Select…</option>
-        {people.map(({ id, name }) => (
-          <option key={id} value={id}>
-            {escapeHidden(name)}
-          </option>
-        ))}
-      </select>
-    </label>
+    <Dropdown label="Your name" class="own-name" value="" onChange={choose}>
+      <option value="">Select…</option>
+      {people.map(({ id, name }) => (
+        <option key={id} value={id}>
+          {escapeHidden(name)}
+        </option>
+      ))}
+    </Dropdown>
   );
 }

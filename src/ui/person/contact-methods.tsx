@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { ContactMethod } from "#api/oncall.ts";
 import { factsOf, kindName } from "#domain/service-names.ts";
 import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
+import { Dropdown } from "../components/form.tsx";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { type Kind, loadKinds, optionText } from "../handlers/kinds.ts";
@@ -139,23 +140,18 @@ export function DelayField({
 }) {
   const { after = "", ...atOnce } = method;
   return (
-    <label>
-      <span class="unseen">{escapeHidden(methodLabel(method))}, delay</span>
-      <select
-        class="field"
-        value={after}
-        onChange={({ currentTarget: { value } }) =>
-          change(value === "" ? atOnce : { ...method, after: value })
-        }
-      >
-        {DELAYS.map(([value, words]) => (
-          <option key={value} value={value}>
-            {words}
-          </option>
-        ))}
-        {!DELAYS.some(([value]) => value === after) && <option value={after}>after {after}</option>}
-      </select>
-    </label>
+    <Dropdown
+      label={<span class="unseen">{escapeHidden(methodLabel(method))}, delay</span>}
+      value={after}
+      onChange={(value) => change(value === "" ? atOnce : { ...method, after: value })}
+    >
+      {DELAYS.map(([value, words]) => (
+        <option key={value} value={value}>
+          {words}
+        </option>
+      ))}
+      {!DELAYS.some(([value]) => value === after) && <option value={after}>after {after}</option>}
+    </Dropdown>
   );
 }
 

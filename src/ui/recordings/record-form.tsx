@@ -6,7 +6,14 @@ import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { FormButtons, FormError, InputField, RadioGroup, useSubmit } from "../components/form.tsx";
+import {
+  Dropdown,
+  FormButtons,
+  FormError,
+  InputField,
+  RadioGroup,
+  useSubmit,
+} from "../components/form.tsx";
 import { durationMs } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import type { TaskName } from "./recording.ts";
@@ -77,23 +84,15 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
   });
   return (
     <form class="silence" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onCancel()}>
-      <label class="why">
-        Source
-        <select
-          class="field"
-          ref={first}
-          value={chosen}
-          onChange={({ currentTarget }) => setChosen(currentTarget.value)}
-        >
-          {tasks.map(({ id, type: kind }) => (
-            <option key={id} value={id}>
-              {kind === "stream" ? "Input of " : "Queries of "}
-              {escapeHidden(id)}
-            </option>
-          ))}
-          <option value="">Custom query</option>
-        </select>
-      </label>
+      <Dropdown label="Source" class="why" inputRef={first} value={chosen} onChange={setChosen}>
+        {tasks.map(({ id, type: kind }) => (
+          <option key={id} value={id}>
+            {kind === "stream" ? "Input of " : "Queries of "}
+            {escapeHidden(id)}
+          </option>
+        ))}
+        <option value="">Custom query</option>
+      </Dropdown>
       {task === undefined ? (
         <>
           <InputField

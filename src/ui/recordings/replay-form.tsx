@@ -4,7 +4,7 @@ import { useRef, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { FormButtons, useSubmit } from "../components/form.tsx";
+import { Dropdown, FormButtons, useSubmit } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import type { Recording, TaskName } from "./recording.ts";
 
@@ -32,21 +32,13 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
   const command = `kapacitor replay -recording ${shellWord(recording.id)} -task ${shellWord(task)}`;
   return (
     <form class="silence" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onCancel()}>
-      <label class="why">
-        Task
-        <select
-          class="field"
-          ref={first}
-          value={task}
-          onChange={({ currentTarget }) => setTask(currentTarget.value)}
-        >
-          {fitting.map(({ id }) => (
-            <option key={id} value={id}>
-              {escapeHidden(id)}
-            </option>
-          ))}
-        </select>
-      </label>
+      <Dropdown label="Task" class="why" inputRef={first} value={task} onChange={setTask}>
+        {fitting.map(({ id }) => (
+          <option key={id} value={id}>
+            {escapeHidden(id)}
+          </option>
+        ))}
+      </Dropdown>
       <label>
         <input
           type="checkbox"

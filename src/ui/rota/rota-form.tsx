@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Person, Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { InputField } from "../components/form.tsx";
+import { Dropdown, InputField } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
 import { nameOf } from "../oncall/schedule.ts";
@@ -81,21 +81,18 @@ export function RotaFields(props: Props) {
           />
         </label>
         {draft.hours + draft.from + draft.until + draft.holidays !== "" && (
-          <label>
-            Off-hours rota{" "}
-            <select
-              class="field"
-              value={draft.rest}
-              onChange={({ currentTarget }) => change({ rest: currentTarget.value })}
-            >
-              <option value="">none</option>
-              {others.map(({ id }) => (
-                <option key={id} value={id}>
-                  {escapeHidden(id)}
-                </option>
-              ))}
-            </select>
-          </label>
+          <Dropdown
+            label="Off-hours rota"
+            value={draft.rest}
+            onChange={(value) => change({ rest: value })}
+          >
+            <option value="">none</option>
+            {others.map(({ id }) => (
+              <option key={id} value={id}>
+                {escapeHidden(id)}
+              </option>
+            ))}
+          </Dropdown>
         )}
         <FieldError
           validationError={validationError}
@@ -142,23 +139,18 @@ function Order({ draft, change, people, validationError }: Props) {
         })}
       </ol>
       {others.length > 0 && (
-        <label>
-          <span class="unseen">Add person</span>
-          <select
-            class="field"
-            value=""
-            onChange={({ currentTarget: { value } }) =>
-              value !== "" && change({ people: [...chosen, value] })
-            }
-          >
-            <option value="">Add person…</option>
-            {others.map(({ id, name }) => (
-              <option key={id} value={id}>
-                {escapeHidden(name)}
-              </option>
-            ))}
-          </select>
-        </label>
+        <Dropdown
+          label={<span class="unseen">Add person</span>}
+          value=""
+          onChange={(value) => value !== "" && change({ people: [...chosen, value] })}
+        >
+          <option value="">Add person…</option>
+          {others.map(({ id, name }) => (
+            <option key={id} value={id}>
+              {escapeHidden(name)}
+            </option>
+          ))}
+        </Dropdown>
       )}
       {people.length === 0 && (
         <a class="act" href="#person">
@@ -226,21 +218,18 @@ function ShiftFields({ draft, change, rotas, validationError }: Props) {
         </NumberField>
       )}
       {draft.unit === "weeks" && (
-        <label>
-          Handoff day{" "}
-          <select
-            class="field"
-            value={draft.weekday}
-            onChange={({ currentTarget }) => change({ weekday: Number(currentTarget.value) })}
-          >
-            {WEEKDAYS.map((day, at) => (
-              <option key={day} value={at}>
-                {day[0]?.toUpperCase()}
-                {day.slice(1)}
-              </option>
-            ))}
-          </select>
-        </label>
+        <Dropdown
+          label="Handoff day"
+          value={draft.weekday}
+          onChange={(value) => change({ weekday: Number(value) })}
+        >
+          {WEEKDAYS.map((day, at) => (
+            <option key={day} value={at}>
+              {day[0]?.toUpperCase()}
+              {day.slice(1)}
+            </option>
+          ))}
+        </Dropdown>
       )}
       <InputField
         label="Handoff time"
@@ -312,17 +301,10 @@ export function ZoneField({ zone, near, choose, children }: ZoneProps) {
       </option>
     ));
   return (
-    <label>
-      {children}
-      <select
-        class="field"
-        value={zone}
-        onChange={({ currentTarget }) => choose(currentTarget.value)}
-      >
-        <optgroup label="In use">{options(first)}</optgroup>
-        <optgroup label="All">{options(others)}</optgroup>
-      </select>
-    </label>
+    <Dropdown label={children} value={zone} onChange={choose}>
+      <optgroup label="In use">{options(first)}</optgroup>
+      <optgroup label="All">{options(others)}</optgroup>
+    </Dropdown>
   );
 }
 

@@ -2,6 +2,7 @@
 
 import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import { nodeLabel } from "#api/node-label.ts";
+import { Dropdown } from "../../components/form.tsx";
 import { escapeHidden } from "../../components/name.tsx";
 import { BacktestChart } from "./backtest-chart.tsx";
 import { useMarks } from "./context.ts";
@@ -53,21 +54,19 @@ export function BacktestPanel(props: Props) {
         {isShown && backtest.isEstimate && <ExactProgress backtest={backtest} />}
         <BacktestDataSelect type={props.type} onChoose={props.onChoose} />
         {report !== undefined && report.alerts.length > 1 && (
-          <label class="past">
-            <span>Alert node</span>
-            <select
-              class="field"
-              value={alert?.node}
-              onChange={({ currentTarget }) => onNode(currentTarget.value)}
-            >
-              {report.alerts.map(({ node, line, topic }) => (
-                <option key={node} value={node}>
-                  {line === 0 ? node : `line ${line}`}
-                  {topic === "" ? "" : `, ${escapeHidden(topic)}`}
-                </option>
-              ))}
-            </select>
-          </label>
+          <Dropdown
+            label={<span>Alert node</span>}
+            class="past"
+            value={alert?.node}
+            onChange={onNode}
+          >
+            {report.alerts.map(({ node, line, topic }) => (
+              <option key={node} value={node}>
+                {line === 0 ? node : `line ${line}`}
+                {topic === "" ? "" : `, ${escapeHidden(topic)}`}
+              </option>
+            ))}
+          </Dropdown>
         )}
       </div>
       <div>

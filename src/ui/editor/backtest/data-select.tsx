@@ -5,6 +5,7 @@ import type { ListedRecording } from "#api/recordings.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { type ApiError, call } from "../../api/api.ts";
+import { Dropdown } from "../../components/form.tsx";
 import { formatTime } from "../../components/format.ts";
 import { Command } from "../../components/level-icon.tsx";
 import { escapeHidden } from "../../components/name.tsx";
@@ -64,34 +65,32 @@ export function BacktestDataSelect({ type, onChoose }: Props) {
     );
   }, [type]);
   return (
-    <label class="past">
-      <span>Backtest data</span>
-      <select
-        class="field"
-        value={chosen}
-        onChange={({ currentTarget }) => {
-          choose(currentTarget.value);
-          updateRoute(route, { past: currentTarget.value });
-        }}
-      >
-        {recordings.length > 0 && (
-          <optgroup label="Recordings">
-            {recordings.map(({ id, date = "" }) => (
-              <option key={id} value={`r ${id}`}>
-                {escapeHidden(id)}, {formatTime(Date.parse(date))}
-              </option>
-            ))}
-          </optgroup>
-        )}
-        <optgroup label="Database">
-          {HOURS.map(([hours, words]) => (
-            <option key={hours} value={String(hours)}>
-              {words}
+    <Dropdown
+      label={<span>Backtest data</span>}
+      class="past"
+      value={chosen}
+      onChange={(value) => {
+        choose(value);
+        updateRoute(route, { past: value });
+      }}
+    >
+      {recordings.length > 0 && (
+        <optgroup label="Recordings">
+          {recordings.map(({ id, date = "" }) => (
+            <option key={id} value={`r ${id}`}>
+              {escapeHidden(id)}, {formatTime(Date.parse(date))}
             </option>
           ))}
         </optgroup>
-      </select>
-    </label>
+      )}
+      <optgroup label="Database">
+        {HOURS.map(([hours, words]) => (
+          <option key={hours} value={String(hours)}>
+            {words}
+          </option>
+        ))}
+      </optgroup>
+    </Dropdown>
   );
 }
 
