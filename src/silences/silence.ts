@@ -13,6 +13,7 @@ import {
   ruleOf,
   severityOf,
 } from "#alert/message/alert-view.ts";
+import { partitionPoint } from "#lib/binary-search.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareTime, formatTime, type Time } from "#lib/time.ts";
 import type { Matcher } from "#matchers/matcher.ts";
@@ -336,13 +337,7 @@ export class Silences {
   /** Returns the last end of a silence up to a time, or 0. Forecasts also ask about later times. */
   lastEndMs(atMs: number): number {
     this.#ends ??= Float64Array.from(this.#byId.values(), ({ silence }) => silence.ends.ms).sort();
-    let [low, high] = [0, this.#ends.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#ends[middle] ?? 0) <= atMs) low = middle + 1;
-      else high = middle;
-    }
-    return this.#ends[low - 1] ?? 0;
+    return this.#ends[partitionPoint(this.#ends, (ms) => ms <= atMs) - 1] ?? 0;
   }
 
   /** The ID of a silence in force that covers the event, or `SUSPENDED`, or `undefined`. */

@@ -1,5 +1,6 @@
 /** Finds the lines of the firings that involved a person, which the history evicts last. */
 
+import { partitionPoint } from "#lib/binary-search.ts";
 import { OK } from "../level.ts";
 import { headOfLine, type LineHead } from "./line-head.ts";
 
@@ -36,7 +37,7 @@ export async function findPagedFirings(scan: LineScan): Promise<(line: string) =
   const firings = new Map(
     [...alerts].map(([alert, { pages, recoveries }]) => {
       recoveries.sort((a, b) => a - b);
-      const paged = new Set([...pages].map((ms) => countBelow(recoveries, ms)));
+      const paged = new Set([...pages].map((ms) => partitionPoint(recoveries, (at) => at < ms)));
       return [alert, { paged, recoveries }];
     }),
   );
@@ -44,16 +45,6 @@ export async function findPagedFirings(scan: LineScan): Promise<(line: string) =
     const head = headOfLine(line);
     const known = head && firings.get(head.alert);
     if (head === undefined || known === undefined) return false;
-    return known.paged.has(countBelow(known.recoveries, head.timeMs));
+    return known.paged.has(partitionPoint(known.recoveries, (ms) => ms < head.timeMs));
   };
-}
-
-function countBelow(sorted: readonly number[], limit: number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] ?? limit) < limit) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -8,7 +8,7 @@
 
 import { BatchGroups } from "#engine/batches/batch-groups.ts";
 import type { TaskBatch } from "#engine/runtime/task.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import { addDuration, compareTime, NS_PER_MS, type Time, timeDifference } from "#lib/time.ts";
 import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
@@ -174,18 +174,8 @@ class ReplayPacer {
     const { clock, speed, signal } = this.#options;
     signal.throwIfAborted();
     const delayMs = speed === "real" ? Math.max(0, this.#untilMs(due)) : 0;
-    // Remove the abort listener after each wait, because a replay can wait once per point.
-    await new Promise<void>((resolve, reject) => {
-      const stop = (): void => {
-        cancel();
-        reject(signal.reason);
-      };
-      const cancel = clock.after(delayMs, () => {
-        signal.removeEventListener("abort", stop);
-        resolve();
-      });
-      signal.addEventListener("abort", stop, { once: true });
-    });
+    await sleep(clock, delayMs, signal);
+    signal.throwIfAborted();
     await this.#options.caughtUp();
     this.#sliceEndMs = clock.monoMs() + REPLAY_SLICE_MS;
   }

@@ -8,6 +8,7 @@
  * so each member can purge it on its own once all members have the deletion.
  */
 
+import { partitionPoint } from "#lib/binary-search.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { digestOf } from "../../placement/ranking.ts";
 import type { MemberId } from "../../ports.ts";
@@ -197,7 +198,8 @@ export class DefinitionTable<V> {
     max: number,
   ): { readonly definitions: readonly Definition<V>[]; readonly more: boolean } {
     this.#keys ??= [...this.#definitions.keys()].sort(compareBytes);
-    const first = after === "" ? 0 : firstAfter(this.#keys, after);
+    const first =
+      after === "" ? 0 : partitionPoint(this.#keys, (key) => compareBytes(key, after) <= 0);
     const chosen = this.#keys.slice(first, first + max);
     const definitions = chosen.flatMap((key) => this.#definitions.get(key) ?? []);
     return { definitions, more: first + max < this.#keys.length };
@@ -229,17 +231,6 @@ function isBroughtAfter<V>(
 
 export function compareVersions(a: Version, b: Version): number {
   return a.counter - b.counter || (a.member === b.member ? 0 : a.member < b.member ? -1 : 1);
-}
-
-/** Binary search for the index of the first key greater than `after`. */
-function firstAfter(sorted: readonly string[], after: string): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compareBytes(sorted[middle] ?? "", after) > 0) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }
 
 function hashOf<V>({ key, version }: Definition<V>): bigint {

@@ -125,15 +125,8 @@ export class KeyRing {
   }
 
   #fingerprint(bytes: Uint8Array): string {
-    const label = new TextEncoder().encode("key fingerprint");
-    const input = new Uint8Array(label.length + bytes.length);
-    input.set(label);
-    input.set(bytes, label.length);
-    let text = "";
-    for (const byte of this.#crypto.sha256(input).subarray(0, 4)) {
-      text += byte.toString(16).padStart(2, "0");
-    }
-    return text;
+    const input = Buffer.concat([Buffer.from("key fingerprint"), bytes]);
+    return this.#crypto.sha256(input).subarray(0, 4).toHex();
   }
 }
 
