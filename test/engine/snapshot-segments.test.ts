@@ -1,8 +1,6 @@
 /** Tasks with many buffered points, whose snapshots have segments. */
 
 import { expect, spyOn, test } from "bun:test";
-import { OutgoingTransfers } from "#agreement/transfer-channel.ts";
-import type { MemberId } from "#cluster/ports.ts";
 import { HANDOVER_MS } from "#engine/limits.ts";
 import { QueueLog } from "#engine/snapshots/queue-log.ts";
 import { QueueReader } from "#engine/snapshots/queue-reader.ts";
@@ -321,38 +319,19 @@ test("a queue is handed over once, and only if it still has exactly the saved it
   expect(log.handOver(segments).take(ref)).toBeUndefined();
 });
 
-test("a member of release 1.2.0 gets format 1, and a stored format 1 is converted by the next save", async () => {
+test("a stored snapshot of format 1 is converted by the next save", async () => {
   const t = new Disk().open(PERCENTILE);
   await play(t, 0, 100);
-  const { slice } = new OutgoingTransfers(t.clock).read(
-    "old" as MemberId,
-    { tasks: ["t"], offset: 0 },
-    (take) => [...t.engine.replicas.tasks()].map(take)[0],
-  );
+  const [task] = t.engine.replicas.tasks();
+  const inline = task.state.snapshot(undefined, Number.POSITIVE_INFINITY);
+  expect(inline.segments).toBeUndefined();
   const disk = new Disk();
-  await disk.store.commit([put(nodeSnapshots, "t", slice)]);
+  await disk.store.commit([put(nodeSnapshots, "t", JSON.stringify(inline))]);
   await play(disk.open(PERCENTILE), 100, 110);
   expect(JSON.parse(disk.store.table(nodeSnapshots).get("t") ?? "").format).toBe(2);
   expect(await play(disk.open(PERCENTILE), 110, 130)).toEqual(
     await uninterrupted(PERCENTILE, 110, 130),
   );
-});
-
-test("after a shutdown, a reader of format 1 finds the windows of firing alerts", async () => {
-  const script = `${WINDOW}|count('v')|alert().crit(lambda: "h" == '7' AND "count" > 90).topic('t')`;
-  const disk = new Disk();
-  const t = disk.open(script);
-  await play(t, 0, 110);
-  await t.engine.close();
-  const {
-    format,
-    compressed: _,
-    segmentKeys,
-    ...known
-  } = JSON.parse(disk.store.table(nodeSnapshots).get("t") ?? "");
-  expect([format, segmentKeys.length, known.groups.length]).toEqual([2, 1, 2]);
-  await disk.store.commit([put(nodeSnapshots, "t", JSON.stringify(known))]);
-  expect(await play(disk.open(script), 110, 130)).toEqual(await uninterrupted(script, 110, 130));
 });
 
 test("after any changes, the segments have each queue's items, and at most three times as many", () => {

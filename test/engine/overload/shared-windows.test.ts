@@ -418,7 +418,7 @@ describe("a restart", () => {
   });
 });
 
-describe("a clean stop, which a rollback may follow,", () => {
+describe("a clean stop", () => {
   /** The points of an incident from second 16 to 24 wait for host `d`. */
   async function waiting(options = undefined) {
     const site = new Site(SERVICE + MEAN + alert(), options);
@@ -429,31 +429,30 @@ describe("a clean stop, which a rollback may follow,", () => {
     return site;
   }
 
-  /** Returns the events of the stop, and the rules that it warns of. */
+  /** Returns the events of the stop. */
   async function stop(site) {
     await site.t.engine.close();
-    const warnings = site.t.log.filter(({ message }) => message.startsWith("points still wait"));
-    return [await site.run(0), warnings.map(({ fields }) => fields.task)];
+    return await site.run(0);
   }
 
-  test("warns of waiting points, until a further run has evaluated them", async () => {
+  test("leaves waiting points for the next run to evaluate", async () => {
     const site = await waiting();
-    expect(await stop(site)).toEqual([[], ["t"]]);
+    expect(await stop(site)).toEqual([]);
     site.start();
     expect(await site.run(60, "abc")).toEqual(["CRITICAL 20", "OK 28"]);
-    expect(await stop(site)).toEqual([[], []]);
+    expect(await stop(site)).toEqual([]);
   });
 
   test("evaluates the points whose wait has just ended", async () => {
     const site = await waiting();
     await site.t.write(`cpu,host=d,service=shop v=20 ${(START_MS + 31_000) * 1e6}`);
     site.stall(1);
-    expect(await stop(site)).toEqual([["CRITICAL 20", "OK 28"], []]);
+    expect(await stop(site)).toEqual(["CRITICAL 20", "OK 28"]);
   });
 
   test("evaluates all points of a task whose state is not saved", async () => {
     const site = await waiting({ savesState: false });
-    expect(await stop(site)).toEqual([["CRITICAL 20", "OK 28"], []]);
+    expect(await stop(site)).toEqual(["CRITICAL 20", "OK 28"]);
   });
 });
 
