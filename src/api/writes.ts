@@ -19,7 +19,7 @@ const ignored = string("Accepted and ignored.");
 const rp = string("Retention policy. Default: the `default-retention-policy` setting.");
 const lines = {
   body: string(
-    "Line protocol, optionally gzipped. An invalid line rejects the whole body, unless `partial-writes` is set.",
+    "Line protocol, optionally gzipped. If a line is invalid, the status is 400, and the other lines are accepted.",
   ),
   consumes: "text/plain",
   errors: [400, 401, 413, 500, 503],
@@ -72,9 +72,7 @@ export const endpoints = {
       precision: string(
         "Unit of timestamps: auto (default), nanosecond, microsecond, millisecond or second.",
       ),
-      accept_partial: string(
-        "If this is `false`, an invalid line rejects the whole request, even if `partial-writes` is enabled.",
-      ),
+      accept_partial: string("If this is `false`, an invalid line rejects the whole request."),
       no_sync: ignored,
     }),
     ...lines,

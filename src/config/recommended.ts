@@ -7,9 +7,6 @@
 type Sections = Readonly<Record<string, string>>;
 
 const SINCE_1_4: Sections = {
-  http: `  # If a write has an invalid line, its other lines are still accepted.
-  partial-writes = true
-`,
   alert: `  # In a cluster, each rule runs on three members. More members spread the rules, but each still receives every point.
   task-redundancy = 3
   # Emails have subjects such as "Critical: DiskFull on 2 hosts in prod".
@@ -19,17 +16,6 @@ const SINCE_1_4: Sections = {
 `,
   cluster: `  # Tasks, templates and settings that are defined through the API apply to all members of a cluster.
   share-by-default = true
-`,
-};
-
-const SINCE_1_5: Sections = {
-  alert: `  # A database that is down raises one critical health alert, and does not trigger the deadman alerts of its rules.
-  source-alerts = true
-`,
-  task: `  # SQL queries run in the database's own time zone, as in psql and mysql.
-  sql-time-zone = "database"
-  # Log queries never go to Prometheus, and a team can query a log store only if the store's "teams" key lists it.
-  restrict-log-stores = true
 `,
 };
 
@@ -44,7 +30,7 @@ const SINCE_1_6: Sections = {
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.4", SINCE_1_4],
-  ["1.5", SINCE_1_5],
+  ["1.5", {}],
   ["1.6", SINCE_1_6],
   ["1.7", {}],
   ["1.8", {}],

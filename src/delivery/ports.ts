@@ -42,6 +42,12 @@ export interface DeliveryAudit {
 export interface Reach {
   /** Empty if a receiver would get the alert now, or after its handler's delay. */
   obstacles(event: RaisedEvent): readonly Obstacle[];
+  /** Who gets the alert through its topic. A receiver is identified by its `receiverHash`. */
+  receivers(event: RaisedEvent): {
+    readonly hasHandlers: boolean;
+    readonly notified: readonly string[];
+    readonly muted: readonly string[];
+  };
   /** True if a receiver has accepted the alert at this level since `startMs`, or it is acknowledged. */
   hasReached(event: RaisedEvent, startMs?: number): boolean;
   /** False if a silence, or all routes of the alert, keep it out of the daily summary. */

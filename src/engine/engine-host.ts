@@ -57,6 +57,7 @@ import {
   workOf,
 } from "./runtime/task-status.ts";
 import { WriteQueue, type WriteQueueLimits } from "./runtime/write-queue.ts";
+import { Deadmen } from "./status/deadmen.ts";
 import { InexactResults } from "./status/inexact-results.ts";
 import { StatusReader } from "./status/status-reader.ts";
 import type { FuturePoint } from "./time/future-points.ts";
@@ -73,6 +74,7 @@ const CLOSED: StartOutcome = { kind: "refused", error: "the server is shutting d
 
 export class InProcessEngine implements EngineHost, PartitionedEngine {
   readonly rules: StatusReader;
+  readonly deadmen = new Deadmen();
   readonly admission: Admission;
   readonly overload: OverloadRecord;
   readonly partitions: PartitionHost;
@@ -104,6 +106,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       alerts,
       backlogs: (services.isOffline ?? options.isReplay) ? undefined : backlogs,
       inexact: new InexactResults(services.clock, services.log),
+      deadmen: this.deadmen,
+      currentWrite: { write: undefined },
       withheldMs: () => overload.withheldMs,
       skippedWork: (task) => this.#skips.record(task),
     };
@@ -432,9 +436,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     return this.#writes.futurePoint;
   }
 
-  /** See `SeriesCleanup.keptGroups`. */
-  keptIdleGroups(): number {
-    return this.#cleanup.keptGroups;
+  hasTooManyIdleGroups(): boolean {
+    return this.#cleanup.hasTooManyIdleGroups;
   }
 
   /** The recent evictions under memory pressure, or `undefined` if there were none. */

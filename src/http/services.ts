@@ -19,6 +19,7 @@ import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
+import type { PointOrigin } from "#engine/ports.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
@@ -80,8 +81,6 @@ export interface HttpSettings {
   readonly sharedSecret: string;
   /** Logs the bodies of writes. */
   readonly writeTracing: boolean;
-  /** Accepts the valid lines of a write that also has invalid ones. */
-  readonly partialWrites: boolean;
   /** Origins that may make cross-origin requests. `*` allows all. */
   readonly allowedOrigins: readonly string[];
   /** Host names that browsers may use, in addition to this machine's own. `*` allows all. */
@@ -167,6 +166,8 @@ export interface Subscriptions {
   /** Deduplicates writes that InfluxDB may send twice. */
   readonly doubled: WriteDedup;
   readonly replicas: ReplicaDedup;
+  /** Call it for each write of a subscription. */
+  originOf(sender: string, policy: Dbrp): PointOrigin | undefined;
   /** Returns `undefined` for a retention policy without a subscription. */
   spoolFor(policy: Dbrp): Pick<WriteSpool, "write"> | undefined;
 }

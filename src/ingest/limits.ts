@@ -147,3 +147,9 @@ export const AFTER_PAUSE_MS = 2_000;
 /** The batches that are remembered because their agents have timed out, and for how long. */
 export const RESENT_WRITES_MAX = 100_000;
 export const RESENT_WRITES_MS = 15 * 60_000;
+
+/** An InfluxDB that feeds a `deadman` is pinged when it has been silent for this long. */
+export const OUTAGE_PING_MS = 2_000;
+export const OUTAGE_PING_TIMEOUT_MS = 3_000;
+/** Maximum pairs of sender and retention policy whose outages are recognized. */
+export const ORIGINS_MAX = 10_000;

@@ -7,6 +7,7 @@
  * orphans and can resolve them.
  */
 
+import { isHealthCopy } from "#alert/events/health-copies.ts";
 import { HEALTH_TOPIC, isInlineTopicId, PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
@@ -167,7 +168,8 @@ export class OrphanedAlerts {
     const { tasks } = this.#deps;
     const { task: id = "" } = state;
     // Health alerts are raised and resolved by Kapacitor itself.
-    const isHealthAlert = topic === HEALTH_TOPIC && id === HEALTH_TOPIC;
+    const isHealthAlert =
+      (topic === HEALTH_TOPIC || isHealthCopy(state.tags)) && id === HEALTH_TOPIC;
     if (id === "" || isHealthAlert) return undefined;
     const task = memo?.has(id) ? memo.get(id) : tasks.get(id);
     memo?.set(id, task);

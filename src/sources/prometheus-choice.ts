@@ -71,8 +71,7 @@ export class PrometheusChoice {
       .flatMap((type) => (type === "loki" ? [type, UNTYPED_LOKI] : type))
       .filter((type) => this.#defaults.has(type));
     // An entry without a type may be a gateway to Loki, whatever its URL.
-    const mayBeLoki =
-      languages.includes("loki") && !this.#deps.config().task["restrict-log-stores"];
+    const mayBeLoki = languages.includes("loki");
     const [type = mayBeLoki ? "prometheus" : ""] = this.#ages.oldest(types, (one) => one);
     return this.#defaults.get(type);
   }
@@ -81,6 +80,12 @@ export class PrometheusChoice {
   isForLogs(name: string, query: string): boolean {
     const entry = this.find(name, query);
     return entry !== undefined && (isLogStore(entry.type) || isUntypedLoki(entry));
+  }
+
+  /** True if a query that can only be LogQL goes to this entry for lack of a Loki. */
+  isGateway(entry: PrometheusConfig, name: string, query: string): boolean {
+    if (entry.type !== "prometheus" || entry.name === name) return false;
+    return name !== "" || !languagesOf(query).includes("prometheus");
   }
 
   /** Like `find`, but throws if there is no such entry. */

@@ -3,7 +3,6 @@
  * the timeout, and tells an outage from a faulty query. `engine/batches/` decides when a rule runs.
  */
 
-import type { DaemonConfig } from "#config/daemon-config.ts";
 import { type ScheduleSpec, type TickTimes, tickTimes } from "#engine/batches/batch-schedule.ts";
 import {
   type QueryStatus,
@@ -57,7 +56,6 @@ export interface BusySource {
 }
 
 export interface SourceRunnerDeps {
-  config(): DaemonConfig;
   readonly clock: Clock;
 }
 
@@ -130,7 +128,7 @@ export class SourceRunner {
   recordFailure(source: Source, cause: unknown): SourceError {
     const error = new SourceError(source, cause);
     const isUnanswered = error.retryable || cause instanceof TimeoutError;
-    if (this.#isWatched(source)) this.#stateOf(source).availability.recordFailure(isUnanswered);
+    this.#stateOf(source).availability.recordFailure(isUnanswered);
     return error;
   }
 
@@ -162,11 +160,6 @@ export class SourceRunner {
   /** See `Availability`. */
   isSuspect(id: string): boolean {
     return this.#states.get(id)?.availability.isSuspect === true;
-  }
-
-  /** Without `source-alerts`, each rule of the other sections reports its own failure. */
-  #isWatched({ section }: Source): boolean {
-    return section === "prometheus" || this.#deps.config().alert["source-alerts"];
   }
 
   /** A query is interrupted at most once, so it always gets its result or its own error. */
@@ -236,7 +229,7 @@ export class SourceRunner {
     const { isTimeoutFinal, timeoutMs } = source;
     const deadline = new Deadline(this.#deps.clock, timeoutMs || PROBE_TIMEOUT_MS, () => {
       if (timeoutMs > 0) attempt.abort(new TimeoutError(timeoutMs, isTimeoutFinal !== true));
-      else if (this.#isWatched(source)) this.#stateOf(source).availability.recordFailure(true);
+      else this.#stateOf(source).availability.recordFailure(true);
     });
     const takeUntimed: TakeSeries = async (series) => {
       deadline.pause();

@@ -12,24 +12,32 @@ import type { OpenSqlQuery, SqlSpec } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
 import type { TeamGrants } from "#tick/environment.ts";
 import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "./limits.ts";
 import { SourceAges, type SourceAgesDeps } from "./source-ages.ts";
+import { type SourceExceptionDeps, utcException } from "./source-exceptions.ts";
 import { type Ask, type Source, SourceRunner } from "./source-runner.ts";
 
 interface SqlSource extends Source {
   readonly entry: SqlConfig;
 }
 
-interface SqlQueriesDeps extends SourceAgesDeps {
+interface SqlQueriesDeps extends SourceAgesDeps, SourceExceptionDeps {
   /** Returns the current configuration. */
   config(): DaemonConfig;
   readonly clock: Clock;
 }
 
 interface ZoneDifference {
+  readonly name: string;
   readonly problem: string;
   readonly advice: string;
+}
+
+interface CachedZone {
+  untilMs: number;
+  readonly zone: Promise<string | undefined>;
 }
 
 const PROBE = "SELECT 1 AS one";
@@ -47,10 +55,7 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
     { readonly entry: SqlConfig; readonly client: Promise<SqlClient> }
   >();
 
-  readonly #zones = new WeakMap<
-    SqlConfig,
-    { readonly untilMs: number; readonly zone: Promise<string | undefined> }
-  >();
+  readonly #zones = new WeakMap<SqlConfig, CachedZone>();
 
   constructor(deps: SqlQueriesDeps, runner = new SourceRunner(deps)) {
     this.#deps = deps;
@@ -155,16 +160,19 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
    * `databases` limits the search to those that scripts select with these names.
    */
   async zoneDifferences(databases?: readonly string[]): Promise<readonly ZoneDifference[]> {
-    const { sql, task } = this.#deps.config();
-    if (task["sql-time-zone"] !== "UTC") return [];
+    const isInUtc = (entry: SqlConfig): boolean =>
+      !entry["time-zone"] && this.#zoned(entry)["time-zone"] === "UTC";
     const isUsed = ({ name }: SqlConfig): boolean =>
       databases?.some((one) => (one || this.#defaultName()) === name) ?? true;
-    const entries = sql.filter((entry) => entry.enabled && !entry["time-zone"] && isUsed(entry));
+    const entries = this.#deps
+      .config()
+      .sql.filter((entry) => entry.enabled && isInUtc(entry) && isUsed(entry));
     const zones = await Promise.all(entries.map((entry) => this.#localZone(entry)));
     return entries.flatMap(({ name }, i) =>
       zones[i] === undefined
         ? []
         : {
+            name,
             problem: `the SQL database ${name} has the time zone ${zones[i]}, but queries run in UTC, so they can miss rows in columns without a zone`,
             advice:
               'in its [[sql]], set time-zone = "database" if such columns have local time, or time-zone = "UTC"',
@@ -172,24 +180,39 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
     );
   }
 
+  /** Returns the name of a rule's database, unless its entry sets a time zone. */
+  nameWithoutZone(database: string, team: string | undefined): string | undefined {
+    const { sql } = this.#deps.config();
+    // A disabled entry may be enabled again.
+    const entry = this.sqlError(database, team)
+      ? sql.find(({ name }) => name === database)
+      : this.#entryOf(database, team);
+    return entry?.["time-zone"] === "" ? entry.name : undefined;
+  }
+
   #defaultName(): string | undefined {
     return this.sqlError("") === undefined ? this.#entryOf("", undefined).name : undefined;
   }
 
-  /** Cached, because tasks are often defined in bulk. A database that is down has no known zone. */
+  /** Cached, because tasks are often defined in bulk. A database that is down keeps its last zone. */
   #localZone(entry: SqlConfig): Promise<string | undefined> {
     const { clock } = this.#deps;
     const known = this.#zones.get(entry);
     if (known !== undefined && clock.monoMs() < known.untilMs) return known.zone;
     const zone = withNewClient(entry, clock, (client) =>
       withTimeout(clock, PROM_CHECK_MS, undefined, (signal) => client.localZone(signal)),
-    ).catch(() => undefined);
-    this.#zones.set(entry, { zone, untilMs: clock.monoMs() + PROM_CHECK_PAUSE_MS });
+    ).catch(() => {
+      cached.untilMs = clock.monoMs() + PROM_CHECK_PAUSE_MS;
+      return known?.zone;
+    });
+    const cached: CachedZone = { zone, untilMs: clock.monoMs() + HOUR_MS };
+    this.#zones.set(entry, cached);
     return zone;
   }
 
   #zoned(entry: SqlConfig): SqlConfig {
-    return withZone(entry, this.#deps.config());
+    const wasUtc = this.#deps.exceptions?.get(utcException(entry.name)) !== undefined;
+    return withZone(entry, this.#deps.config(), wasUtc);
   }
 
   /** A changed entry gets a new pool. */
@@ -217,8 +240,9 @@ export function sqlChecks(
     .map((entry) => [entry.name, () => probe(withZone(entry, config), clock, signal)]);
 }
 
-function withZone(entry: SqlConfig, { task }: DaemonConfig): SqlConfig {
-  return { ...entry, "time-zone": entry["time-zone"] || task["sql-time-zone"] };
+function withZone(entry: SqlConfig, { task }: DaemonConfig, wasUtc = false): SqlConfig {
+  const zone = entry["time-zone"] || task["sql-time-zone"] || (wasUtc ? "UTC" : "database");
+  return { ...entry, "time-zone": zone };
 }
 
 async function probe(entry: SqlConfig, clock: Clock, signal: AbortSignal): Promise<void> {

@@ -3,7 +3,7 @@
  *
  *   bun test/bench/pods.ts [--hours N] [--keep]
  *
- * `--keep` turns off `forget-silent`, which `init` turns on.
+ * `--keep` turns off `forget-silent`.
  */
 
 import { heapStats } from "bun:jsc";

@@ -25,7 +25,8 @@ import { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import { RotaCheck } from "#health/checks/rotas.ts";
 import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
-import { SourceCheck } from "#health/checks/sources.ts";
+import { timeZoneIssues, ungrantedIssues } from "#health/checks/source-exceptions.ts";
+import { downSubscriptionIssues, SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { unreadableDataIssues } from "#health/checks/unreadable-data.ts";
 import { topicHandlerSubject as subjectOf } from "#health/handler-subject.ts";
@@ -42,10 +43,7 @@ function sourceCheck(problems) {
   const none = () => [];
   const deps = { entries: none, silentSenders: none, down: none, busy: none, problems: none };
   const queried = () => new Set([SOURCE.id]);
-  return new SourceCheck(
-    { ...deps, queried, ...problems },
-    { hasSourceAlerts: true, lastingMs: 0 },
-  );
+  return new SourceCheck({ ...deps, queried, ...problems }, { lastingMs: 0 });
 }
 
 function rejections(subject) {
@@ -91,6 +89,14 @@ export const PROBLEMS = {
   doubledSenders: () => doubledIssues([{ key: "host\0a", partition: "two" }], "one"),
   downPartitions: () => partitionIssues({ members: [PEER] }),
   downSources: () => sourceCheck({ down: () => [{ source: SOURCE, problem: "refused" }] }).check(0),
+  downSubscriptions: () =>
+    downSubscriptionIssues(
+      [{ source: "influxdb:main", name: "main", problem: "refused", downMs: 60_000 }],
+      [{ task: { id: "hosts" }, hold: { source: "influxdb:main" } }],
+    ),
+  sqlTimeZones: () =>
+    timeZoneIssues([{ name: "shop", problem: "the zone differs", advice: "set it" }]),
+  ungrantedLogStores: () => ungrantedIssues([{ task: "errors", team: "web", store: "loki" }]),
   evictions: () => evictionIssues({ groups: 5, task: "cpu" }, SELF),
   exceededLimits: () =>
     exceededLimitIssues([
@@ -110,7 +116,7 @@ export const PROBLEMS = {
     const series = { db: "d", name: "cpu", tagKeys: [], tagValues: [] };
     return new FuturePointCheck().check({ series, arrivedMs: 0, timeMs: 9e12 }, 0);
   },
-  idleGroups: () => idleGroupIssues(1e9, SELF),
+  idleGroups: () => idleGroupIssues(true, SELF),
   incompleteNotifications: () => omissions("detail"),
   lostInputs: () => [recorded("input", "lost:cpu")],
   machine() {

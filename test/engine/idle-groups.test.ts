@@ -346,13 +346,14 @@ describe("a manually resolved alert", () => {
   });
 });
 
-test("by default, many idle groups raise a health alert before any is evicted", async () => {
+test("by default, idle groups above the limit are evicted, which raises a health alert", async () => {
   const hosts = new Hosts(
     "stream|from().groupBy('h')|stateCount(lambda: TRUE)",
     () => false,
     false,
   );
-  const issues = () => idleGroupIssues(hosts.t.engine.keptIdleGroups(), { id: "1", name: "a" });
+  const issues = () =>
+    idleGroupIssues(hosts.t.engine.hasTooManyIdleGroups(), { id: "1", name: "a" });
   await hosts.go(
     1,
     Array.from({ length: IDLE_GROUPS_MAX + 1 }, (_, i) => `pod-${i}`),
@@ -360,7 +361,15 @@ test("by default, many idle groups raise a health alert before any is evicted", 
   expect(issues()).toEqual([]);
   await hosts.go(5, ["stays"]);
   expect(issues()).toMatchObject([{ name: "a:idle-groups" }]);
-  expect(hosts.groups).toBe(IDLE_GROUPS_MAX + 2);
+  expect(hosts.groups).toBe(1);
+});
+
+test("by default, a host keeps its state through a long pause", async () => {
+  const hosts = new Hosts(COUNT, () => false, false);
+  await hosts.go(3, ["pauses", "stays"]);
+  await hosts.go(60, ["stays"]);
+  await hosts.send(["pauses"]);
+  expect(hosts.shown["pauses"]).toBe(4);
 });
 
 describe("a barrier that deletes a group", () => {

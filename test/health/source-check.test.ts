@@ -1,4 +1,4 @@
-/** Which health alerts the problems of a source raise, with and without `source-alerts`. */
+/** Which health alerts the problems of a source raise. */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, WARNING } from "#alert/level.ts";
@@ -8,7 +8,7 @@ import { SourceCheck } from "#health/checks/sources.ts";
 const source = { section: "prometheus", id: "logs", title: "Loki source logs" };
 const partial = new SourceError(source, "partial", true);
 
-function issuesOf(hasSourceAlerts: boolean, isDown: boolean) {
+function issuesOf(isDown: boolean) {
   const problems = ["b", "a"].map((task) => ({
     task,
     source,
@@ -23,20 +23,18 @@ function issuesOf(hasSourceAlerts: boolean, isDown: boolean) {
     problems: () => problems,
     queried: () => new Set([source.id]),
   };
-  const check = new SourceCheck(deps, { hasSourceAlerts, lastingMs: 0 });
+  const check = new SourceCheck(deps, { lastingMs: 0 });
   const sent = check.check(0);
   for (const { message } of [...sent, ...check.degradedIssues]) expect(message).toContain("(a, b)");
   const short = (issues) => issues.map(({ level, name }) => [name, level]);
   return { down: short(sent), degraded: short(check.degradedIssues) };
 }
 
-test("an outage is one alert, which is critical only with source-alerts", () => {
-  expect(issuesOf(true, true)).toEqual({ down: [["logs", CRITICAL]], degraded: [] });
-  expect(issuesOf(false, true)).toEqual({ down: [["logs", WARNING]], degraded: [] });
+test("an outage is one critical alert", () => {
+  expect(issuesOf(true)).toEqual({ down: [["logs", CRITICAL]], degraded: [] });
 });
 
 test("partial results and late periods have one alert each", () => {
   const periods = ["logs:periods", WARNING];
-  expect(issuesOf(true, false)).toEqual({ down: [], degraded: [["logs", CRITICAL], periods] });
-  expect(issuesOf(false, false)).toEqual({ down: [], degraded: [["logs", WARNING], periods] });
+  expect(issuesOf(false)).toEqual({ down: [], degraded: [["logs", CRITICAL], periods] });
 });

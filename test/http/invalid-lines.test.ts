@@ -38,16 +38,8 @@ function server(settings = {}) {
 }
 
 describe.each(Object.keys(OUTPUTS))("Telegraf's output %s", (name) => {
-  test.each(INVALID)("drops a batch with the line %s, and continues", async (line) => {
+  test.each(INVALID)("loses only the line %s", async (line) => {
     const { handle, fired } = server();
-    const output = new TelegrafOutput(name, handle);
-    expect(await output.flush(full("a"), line, full("b"))).toBe(400);
-    expect(await output.flush(full("c"))).toBe(204);
-    expect(fired()).toEqual(["host=c"]);
-  });
-
-  test.each(INVALID)("loses only the line %s with partial-writes", async (line) => {
-    const { handle, fired } = server({ partialWrites: true });
     const output = new TelegrafOutput(name, handle);
     expect(await output.flush(full("a"), line, full("b"))).toBe(400);
     expect(await output.flush(full("c"))).toBe(204);
@@ -55,30 +47,56 @@ describe.each(Object.keys(OUTPUTS))("Telegraf's output %s", (name) => {
   });
 });
 
-test("other clients get text by default, and InfluxDB's JSON with partial-writes", async () => {
+test("other clients get InfluxDB's JSON for a partial write, and otherwise text", async () => {
   const error = "unable to parse 'cpu': missing fields";
   const body = `${full("a")}\ncpu`;
-  expect(await server().post("/write?db=db", body)).toEqual([400, `${error}\n`]);
-  const { post } = server({ partialWrites: true });
+  const { post } = server();
   const errorOf = async (lines) => JSON.parse((await post("/write?db=db", lines))[1]).error;
   expect(await errorOf(body)).toBe(`partial write: ${error}`);
-  expect(await errorOf("cpu")).toBe(error);
+  expect(await post("/write?db=db", "cpu")).toEqual([400, `${error}\n`]);
+});
+
+test("a client that retries a partial write raises its alerts once", async () => {
+  const { post, fired } = server();
+  for (let i = 0; i < 3; i++)
+    expect((await post("/write?db=db&rp=rp", `${full("a")} 1\ncpu`))[0]).toBe(400);
+  expect(fired()).toEqual(["host=a"]);
+});
+
+test("a script that writes the same lines without timestamps is evaluated each time", async () => {
+  const { post, fired } = server();
+  for (let i = 0; i < 3; i++) await post("/write?db=db&rp=rp", `${full("a")}\ncpu v=NaN 1`);
+  expect(fired()).toEqual(["host=a", "host=a", "host=a"]);
+});
+
+test("an agent that resends a partial write with newer lines gets past it", async () => {
+  const { handle, fired } = server();
+  const headers = { "user-agent": "Telegraf/1.39.3 Go/1.25" };
+  const send = async (body) =>
+    (
+      await handle(
+        new Request("http://localhost/write?db=db&rp=rp", { method: "POST", headers, body }),
+      )
+    ).status;
+  const batch = `${full("a")} 1\ncpu v=NaN 1\n`;
+  expect([await send(batch), await send(`${batch}${full("b")} 2\n`)]).toEqual([400, 204]);
+  expect(fired()).toEqual(["host=a", "host=b"]);
 });
 
 test("an InfluxDB 3 client can turn partial writes off", async () => {
-  const { post, fired } = server({ partialWrites: true });
+  const { post, fired } = server();
   await post("/api/v3/write_lp?db=db/rp&accept_partial=false", `${full("a")}\ncpu`);
   expect(fired()).toEqual([]);
 });
 
 test("a valid line is found after 50,000 lines whose quotes each swallow the rest", async () => {
-  const { post, fired } = server({ partialWrites: true });
+  const { post, fired } = server();
   await post("/write?db=db&rp=rp", `${'m"x f="a\n'.repeat(50_000)}${full("a")}`);
   expect(fired()).toEqual(["host=a"]);
 });
 
 test("repeated rejections are reported with the series, and without field values", async () => {
-  const { post, issues } = server({ partialWrites: true });
+  const { post, issues } = server();
   const body = `${full("a")}\nlogin,host=a password="hunter2",tries=\ncpu`;
   for (let i = 0; i < 3; i++) await post("/write?db=db", body);
   expect(issues().map(({ name, message }) => [name, message])).toEqual([

@@ -16,7 +16,6 @@ import { until } from "#test/support/until.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
 const environment = makeTickEnvironment({ handlers: [] });
-const NEW = 'defaults = "1.5"';
 const clock = new VirtualClock({ ms: 0, ns: 0 });
 const configOf = (text) =>
   loadConfig({ file: { path: "k.conf", text: `data_dir = "/d"\n${text}` } }).config;
@@ -58,14 +57,13 @@ test.each([
 });
 
 test.each([
-  ["", 'type = "loki"', true],
-  ["", 'type = "loki"\nteams = ["db"]', false],
-  [NEW, 'type = "loki"', false],
-  [NEW, 'url = "http://s/loki"', false],
-  [NEW, 'type = "victorialogs"\nteams = ["web"]', true],
-  [NEW, "", true],
-])("with %p, the source %p is open to the team web: %p", (top, keys, isOpen) => {
-  const queries = queriesOf(top + entry(keys));
+  ['type = "loki"\nteams = ["db"]', false],
+  ['type = "loki"', false],
+  ['url = "http://s/loki"', false],
+  ['type = "victorialogs"\nteams = ["web"]', true],
+  ["", true],
+])("the source %p is open to the team web: %p", (keys, isOpen) => {
+  const queries = queriesOf(entry(keys));
   const open = () => queries.open({ ...QUERY, team: "web" });
   const { nodes } = evaluateScript("batch|queryProm('a b').cluster('store')", { environment });
   const grants = { sqlError: () => "", promError: queries.promError.bind(queries) };

@@ -66,14 +66,17 @@ test("a query stays with the built-in Prometheus once a rule has used it", () =>
   expect(adapters.prometheus.ambiguousChoice({ text: BOTH, cluster: "" })).toContain("default");
 });
 
-test("a log query goes to no source of another language, unless it names one", () => {
-  const adapters = after(`defaults = "1.5"\n${METRICS}${entry("v", "victorialogs")}`);
-  expect(() => sourceOf(adapters, LOGQL)).toThrow('no [[prometheus]] with type = "loki"');
-  expect(() => sourceOf(adapters, BOTH, "loki")).toThrow('with type = "loki"');
-  expect(sourceOf(adapters, LOGQL, "metrics")).toBe("metrics");
+test("a team's LogQL reaches a gateway that has no type only if the gateway lists the team", () => {
+  const errorOf = (keys: string, text: string) =>
+    after(entry("gateway", "prometheus", "/logs") + keys).prometheus.promError(
+      { text, cluster: "" },
+      "web",
+    );
+  expect(errorOf("", LOGQL)).toContain("not granted to the team web");
+  expect([errorOf("", PROMQL), errorOf('teams = ["web"]', LOGQL)]).toEqual([undefined, undefined]);
 });
 
-test("without the new defaults, LogQL reaches a gateway that has no type, as in 1.4.0", () => {
+test("LogQL of a rule without a team reaches a gateway that has no type", () => {
   const adapters = after(entry("gateway", "prometheus", "/logs"));
   expect([sourceOf(adapters, LOGQL), sourceOf(adapters, BOTH, "loki")]).toEqual([
     "gateway",

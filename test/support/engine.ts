@@ -11,7 +11,7 @@ import type {
   WriteOutcome,
 } from "#engine/ports.ts";
 import type { TaskLimits } from "#engine/runtime/task-budget.ts";
-import { makeTickEnvironment } from "#engine/tick-environment.ts";
+import { type DeadmanSettings, makeTickEnvironment } from "#engine/tick-environment.ts";
 import { type Clock, VirtualClock } from "#lib/clock.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -57,7 +57,8 @@ export interface TestEngineOptions {
   readonly isReplay?: boolean;
   readonly comparesHosts?: boolean;
   readonly reportsStaleData?: boolean;
-  readonly holdsDeadman?: boolean;
+  readonly deadman?: DeadmanSettings;
+  isUpgraded?(): boolean;
   readonly partitioned?: readonly Dbrp[];
   taskFailed?(task: string, error: string): void;
 }
@@ -80,9 +81,9 @@ export class TestEngine {
       log: logTo((entry) => this.log.push(entry)),
       alerts: this.alerts,
       server: { hostname: "localhost", clusterId: "cluster", serverId: "server" },
-      holdsDeadman: options.holdsDeadman === true,
       ...this.outside,
       periods: options.periods,
+      isUpgraded: () => options.isUpgraded?.() ?? true,
       reportsStaleData: options.reportsStaleData === true,
       comparesHosts: options.comparesHosts === true,
       zoneOffsetMs: (ms) => options.zoneOffsetMs?.(ms) ?? 0,
@@ -94,6 +95,7 @@ export class TestEngine {
     const specs = options.specs ?? NODE_SPECS;
     this.environment = makeTickEnvironment({
       handlers: [POST],
+      deadman: options.deadman,
       specs,
       ...(options.udfs === undefined ? {} : { udfs: options.udfs }),
     });

@@ -93,7 +93,9 @@ export function wireMember(ports: TestPorts): WiredMember {
       cluster: { membership, suspension },
       machine: { check: () => [], isDiskWritable: async () => true },
       load: undefined,
-      subscribing: { subscriptions: { silent: [], explainSilence: () => undefined } },
+      subscribing: {
+        subscriptions: { silent: [], outages: { down: () => [] }, explainSilence: () => undefined },
+      },
       inputs: noListeners,
       udp: noListeners,
       rejectedWrites: new RejectedWrites(quietMs),

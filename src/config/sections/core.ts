@@ -71,9 +71,6 @@ export const alert = defineSection({
     "trouble-after": duration(MINUTE, {
       doc: "How long a problem with a handler, task, input or member must last before it raises a health alert.",
     }),
-    "source-alerts": flag(false, {
-      doc: "When a database is down or returns partial results, raise one critical health alert for the database instead of one per rule. With this setting, a failed query neither fires nor resolves a `deadman` (no data) alert.",
-    }),
     "silent-after": duration(SILENT_AFTER, {
       doc: "Raise a health alert when a task has received no data for this long. The same limit applies to each database that a task reads. 0 disables the check.",
     }),
@@ -133,6 +130,7 @@ export const alert = defineSection({
     "report-stale-data",
     "report-unreached",
     "report-unusable-input",
+    "source-alerts",
     "summarize-whole-day",
     "task-topics",
   ],
@@ -171,9 +169,6 @@ export const http = defineSection({
       doc: "Also log successful writes of points, pings, health probes, and the web UI's read requests. With 200 hosts, this adds about 500 MB a day.",
     }),
     "write-tracing": flag(false, { doc: "Log the body of every write request." }),
-    "partial-writes": flag(false, {
-      doc: "Accept the valid lines of a write that also has invalid lines, as InfluxDB does. The status is still 400.",
-    }),
     "pprof-enabled": flag(false, {
       doc: "Serve the debug endpoints without authentication, except heap snapshots and pprof/cmdline.",
     }),
@@ -207,6 +202,7 @@ export const http = defineSection({
       doc: "IP addresses or CIDR ranges of your reverse proxies. X-Forwarded-* headers and the user headers of [auth-proxy] are trusted only from these addresses.",
     }),
   },
+  retired: ["partial-writes"],
   validate([element]) {
     const reached = element?.["public-url"] ?? "";
     if (reached !== "" && !isWebAddress(reached))
@@ -265,7 +261,7 @@ export const task = defineSection({
       doc: "Maximum number of points that a task may buffer. A task fails if it exceeds this limit. 0 means no limit.",
     }),
     "group-idle": duration(0, {
-      doc: "Discard a task's state for a group of series that has had no data for this long. With `0s`, Kapacitor keeps any state that could still affect the task's results, unless memory is short.",
+      doc: "Discard a task's state for a group of series that has had no data for this long. With `0s`, Kapacitor keeps any state that could still affect the task's results, unless memory is short or too many groups are idle.",
     }),
     "forget-silent": flag(false, {
       doc: "Discard a task's state for a group of series that has had no data for far longer than usual. Discarding the state can change the task's results if the group's data returns. Groups with a firing alert are kept.",
@@ -274,12 +270,9 @@ export const task = defineSection({
       numbers: true,
       doc: "Soft limit for the memory of the process. When usage reaches 80% of the limit, tasks discard the state of the series that have been idle longest. Give bytes, or a number with the suffix k, m or g. With 0, the only limit is the free memory of the host or container.",
     }),
-    "sql-time-zone": text("UTC", {
-      oneOf: ["UTC", "database"],
-      doc: "Time zone of PostgreSQL and MySQL sessions, unless the `[[sql]]` entry sets its own `time-zone`. The value `database` uses the database's time zone, so queries give the same results as in `psql` or `mysql`.",
-    }),
-    "restrict-log-stores": flag(false, {
-      doc: "Let only the teams in a log store's `teams` key query that store. If false, a log store without a `teams` key is open to every team. This setting also restricts LogQL queries to Loki servers. Without that restriction, LogQL queries go to the default `[[prometheus]]` entry when no Loki server is configured.",
+    "sql-time-zone": text("", {
+      oneOf: ["", "UTC", "database"],
+      doc: "Time zone of PostgreSQL and MySQL sessions, unless the `[[sql]]` entry sets its own `time-zone`. The value `database` uses the database's time zone, so queries give the same results as in `psql` or `mysql`. So does the empty value, except for a database that rules already queried in UTC before 2.0.0.",
     }),
     "batch-query-jitter": duration(0, {
       doc: "Maximum random delay added to batch queries, so that they do not all run at once.",
@@ -289,7 +282,7 @@ export const task = defineSection({
       doc: "Maximum number of concurrent batch queries per database.",
     }),
   },
-  retired: ["compare-hosts"],
+  retired: ["compare-hosts", "restrict-log-stores"],
   validate([element]) {
     const size = element?.["memory-limit"] ?? "";
     if (byteSize(size) !== undefined) return undefined;

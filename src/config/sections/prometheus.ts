@@ -35,7 +35,7 @@ const fields = {
   }),
   teams: texts([], {
     later: true,
-    doc: "Teams whose tasks may query this server. An empty list allows all teams. However, if `restrict-log-stores` is set in `[task]`, a log store can be queried only by the teams that you list here.",
+    doc: "Teams whose tasks may query this server. An empty list allows all teams to query metrics, and no team to query a log store.",
   }),
   timeout: duration(TIMEOUT, { doc: "Query timeout." }),
   "warm-up": duration(WARM_UP, {

@@ -50,6 +50,7 @@ import { alertSenders } from "#posted-alerts/senders.ts";
 import { RECORDING_KINDS } from "#replay/recordings/recording-store.ts";
 import { silences } from "#silences/table.ts";
 import { sourceAges } from "#sources/source-ages.ts";
+import { examinedRules } from "#sources/source-exceptions.ts";
 import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { type BoltImport, KEPT_SUFFIX } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
@@ -125,6 +126,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   healthIssueKind,
   tokenUseKind,
   sourceAges,
+  examinedRules,
   alertSenders,
   heldAlerts,
   heldEvents,

@@ -8,6 +8,7 @@
 
 import type { EscalationPolicy } from "#alert/escalation/escalation-policy.ts";
 import type { AlertEvent } from "#alert/events/event.ts";
+import { ALREADY_NOTIFIED, NOTIFIED_TAG, receiverHash } from "#alert/events/health-copies.ts";
 import { unlessListedOnly } from "#alert/events/listed-only.ts";
 import type { Delivery, Handler, HandlerServices, HandlerSpec } from "#alert/handlers/handler.ts";
 import {
@@ -24,6 +25,7 @@ import type {
 import type { PartKind } from "#alert/handlers/optional-parts.ts";
 import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { WaitReason } from "#alert/handlers/waits.ts";
+import { OK } from "#alert/level.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
 import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
@@ -115,7 +117,9 @@ export class ActiveHandler {
     running: Running | { readonly broken: string },
   ) {
     this.identity = identity;
-    this.match = identity.topic === HEALTH_TOPIC ? unlessListedOnly(checked.match) : checked.match;
+    const match = identity.topic === HEALTH_TOPIC ? unlessListedOnly(checked.match) : checked.match;
+    this.match = (event, previous) =>
+      this.#isNotified(event) ? ALREADY_NOTIFIED : match(event, previous);
     this.keepsAll = checked.keepsAll;
     this.escalation = checked.escalation;
     this.routed = checked.routed;
@@ -163,6 +167,22 @@ export class ActiveHandler {
     { keepsAll = false, match = MATCHES_ALL, ...rest }: Partial<CheckedHandler> = {},
   ): ActiveHandler {
     return new ActiveHandler(identity, records, { ...rest, keepsAll, match }, { broken });
+  }
+
+  /** A handler that escalates is not the same receiver as an address that it notifies later. */
+  receiverHashes(event: AlertEvent): readonly string[] {
+    const escalates = this.escalation !== undefined || this.checked?.kind.onCall !== undefined;
+    const addresses = escalates ? [] : this.receivers({ event, previousLevel: OK });
+    const own = `${escalates && this.identity.id} ${this.receiverKey || this.identity.id}`;
+    return (addresses.length > 0 ? addresses : [own]).map(receiverHash);
+  }
+
+  /** See `health-copies.ts`. */
+  #isNotified(event: AlertEvent): boolean {
+    const notified = event.tags[NOTIFIED_TAG]?.split(",");
+    return (
+      notified !== undefined && this.receiverHashes(event).every((one) => notified.includes(one))
+    );
   }
 
   #openGroups(running: Running): Grouper | undefined {

@@ -9,10 +9,12 @@ import { recurringSilenceOf } from "#silences/recurring-silence.ts";
 import { unlessMuted } from "../decision/due.ts";
 import { explain, inhibited } from "../decision/explain.ts";
 import { RecordSituation } from "../decision/situation.ts";
+import { hasHandlers, markUntaken } from "../handlers/untaken-alerts.ts";
 import { LogRecord } from "../log/record.ts";
 import type { Reach } from "../ports.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { FullContext } from "../reconcile/context.ts";
+import { lastSent } from "./last-sent.ts";
 import { type Path, pathsOf, scriptHandlers } from "./recipients.ts";
 
 const NO_HANDLER: Obstacle = { cause: "no-handler", text: "no route or handler takes the topic" };
@@ -27,6 +29,23 @@ export function reachOf(context: FullContext): Reach {
   const byTask = scriptHandlers(context);
   const reach: Reach = {
     obstacles: (event) => obstaclesOf(context, event, pathsOf(context, event, byTask)),
+    receivers(event) {
+      const isUntaken = (): boolean => !hasHandlers(context.registry, event.topic);
+      const paths = pathsOf(context, markUntaken(event, undefined, isUntaken), new Map());
+      const matched = paths.filter(
+        ({ handler, recipient }) => recipient.isNotified !== false && handler.passesTo.length === 0,
+      );
+      const { notified = [], muted = [] } = Object.groupBy(matched, (path) =>
+        mutingOn(context, path) === undefined ? "notified" : "muted",
+      );
+      const hashes = (some: readonly Path[]) =>
+        some.flatMap((path) => path.handler.receiverHashes(path.event));
+      return {
+        hasHandlers: paths.length > 0 || context.routing.isRouted(event.topic),
+        notified: hashes(notified),
+        muted: hashes(muted),
+      };
+    },
     hasReached: (event, startMs = Number.NEGATIVE_INFINITY) =>
       isInLog(context, event, event.topic, startMs) ||
       pathsOf(context, event, byTask).some(
@@ -131,13 +150,14 @@ function mutingOn(context: FullContext, { event, handler, via }: Path): Obstacle
 
 /** The log keeps an earlier firing if its recovery was muted, so only newer entries count. */
 function isInLog(
-  { acks, registry, routing }: FullContext,
+  context: FullContext,
   { id, level }: RaisedEvent,
   topic: string,
   sinceMs: number,
 ): boolean {
+  const { acks, registry, routing } = context;
   const hasSent = ({ log, passesTo }: ActiveHandler): boolean => {
-    const sent = passesTo.length === 0 ? log.records.get(id)?.sent : undefined;
+    const sent = passesTo.length === 0 ? lastSent(context, log, id) : undefined;
     return sent !== undefined && sent.atMs >= sinceMs && Math.max(sent.level, sent.worst) >= level;
   };
   return (

@@ -30,6 +30,7 @@ import type { AbsentSeries } from "./absent-series.ts";
 import type { AlertEvents, AlertNames } from "./alert-events.ts";
 import { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
+import { namesTags } from "./alert-texts.ts";
 import { AlertLines } from "./data-levels.ts";
 import { LevelDelay } from "./for-duration.ts";
 import { GroupFinder, mayBeOfGroup } from "./group-finder.ts";
@@ -129,7 +130,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     // A new group takes its level from the topics. That level is wrong for a returning group when
     // the topics never get its recovery, or when other groups use the same ID.
     this.isDisposable =
-      options.flapping === undefined && !options.noRecoveries && hasIdPerGroup(id, context);
+      options.flapping === undefined &&
+      !options.noRecoveries &&
+      namesTags(id, groupedBy(context.definition));
     this.#states = context.groupState(this);
     context.addKeeper(this);
     const [, ...topics] = events.names;
@@ -676,13 +679,6 @@ class NamesPart implements SavedPart {
 function isLater({ level, time, dataTime }: EventState, known: AlertGroup): boolean {
   if (compareTime(time.ms, time.ns, known.lastMs, known.lastNs) <= 0) return false;
   return dataTime === undefined || level !== known.level;
-}
-
-function hasIdPerGroup(template: string, { definition }: NodeContext): boolean {
-  if (template.includes(".Group")) return true;
-  const isInId = (tag: string): boolean =>
-    template.includes(`.Tags "${tag}"`) || template.includes(`.Tags.${tag} `);
-  return groupedBy(definition)?.every(isInId) === true;
 }
 
 /** The group's next evaluation starts from the topic's level, and raises the event again if needed. */

@@ -10,9 +10,11 @@ import type { NodeDefinition, PropertyCall, PropertySpec } from "#tick/environme
 import type { Expression } from "#tick/syntax/ast.ts";
 import { argument, Calls, strings } from "../calls.ts";
 import { QUIET } from "../node.ts";
+import { countedBy } from "../nodes/deadman.ts";
 import { flag, list, method, value } from "../properties.ts";
 import type { FlappingRule } from "./alert-history.ts";
 import { type AlertTemplates, DEFAULT_TEMPLATES, templateDiagnostics } from "./alert-texts.ts";
+import { deadmanIds } from "./deadman-ids.ts";
 import type { ForRule } from "./for-duration.ts";
 import type { InhibitRule } from "./inhibitors.ts";
 import type { LevelExpressions } from "./level-evaluator.ts";
@@ -159,9 +161,11 @@ export function readAlertOptions(definition: NodeDefinition): AlertOptions {
   const calls = new Calls(own);
   const text = (name: string): string => calls.string(name) ?? "";
   const [first, ...others] = calls.all("id");
+  const id = calls.string("id") ?? DEFAULT_TEMPLATES.id;
+  const counted = others.length === 0 ? countedBy(definition) : undefined;
   return {
     templates: {
-      id: calls.string("id") ?? DEFAULT_TEMPLATES.id,
+      ...(counted === undefined ? { id } : deadmanIds(id, counted)),
       message: calls.string("message") ?? DEFAULT_TEMPLATES.message,
       details: calls.string("details") ?? DEFAULT_TEMPLATES.details,
       // Only `deadman` sets an ID before the script does. That first ID is the fallback.

@@ -37,6 +37,8 @@ export interface AlertTemplates {
    * group yet.
    */
   readonly fallbackId?: string;
+  /** The configured ID of a `deadman`, if `id` adds the group to it. See `deadman-ids.ts`. */
+  readonly sharedId?: string;
   /** Precedes every ID, including the plain one that replaces a failed template. */
   readonly idPrefix?: string;
 }
@@ -151,14 +153,12 @@ const ANY_GROUP = "\u0000";
  * ambiguous cases return true.
  */
 export function mayProduceId(
-  { id: template, fallbackId, idPrefix = "" }: AlertTemplates,
-  {
-    id: fullId,
-    task,
-    name,
-    tags,
-  }: Readonly<Record<"id" | "task" | "name", string>> & Pick<AlertSubject, "tags">,
+  { sharedId, ...templates }: AlertTemplates,
+  alert: Readonly<Record<"id" | "task" | "name", string>> & Pick<AlertSubject, "tags">,
 ): boolean {
+  if (sharedId !== undefined && mayProduceId({ ...templates, id: sharedId }, alert)) return true;
+  const { id: template, fallbackId, idPrefix = "" } = templates;
+  const { id: fullId, task, name, tags } = alert;
   if (!fullId.startsWith(idPrefix)) return false;
   const id = fullId.slice(idPrefix.length);
   if (fallbackId === id || template.includes("ServerInfo")) return true;
@@ -173,6 +173,13 @@ export function mayProduceId(
   } catch {
     return true;
   }
+}
+
+/** True if the ID template tells groups with these tags apart. `undefined` stands for any tags. */
+export function namesTags(template: string, tags: readonly string[] | undefined): boolean {
+  const isInId = (tag: string): boolean =>
+    template.includes(`.Tags "${tag}"`) || template.includes(`.Tags.${tag} `);
+  return template.includes(".Group") || tags?.every(isInId) === true;
 }
 
 let lastNames: ServerNames = { hostname: "", clusterId: "", serverId: "" };

@@ -11,6 +11,7 @@ import { INFO, type Level, OK } from "#alert/level.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertPort } from "../ports.ts";
 import type { Placement } from "../replication/ports.ts";
+import type { DeadmanTopic } from "../status/deadmen.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
 import { feedsNodes } from "./task-topics.ts";
@@ -56,6 +57,12 @@ export class AlertTopics {
   /** The named topic and the inline topic. Each is "" if absent. */
   get names(): readonly [named: string, own: string] {
     return [this.#named, this.#own];
+  }
+
+  /** The topics that get the events, each with the mark that its events have. */
+  get destinations(): readonly DeadmanTopic[] {
+    const all = [{ topic: this.#named, ...this.#untaken }, { topic: this.#own }];
+    return all.filter(({ topic }) => topic !== "");
   }
 
   has(topic: string): boolean {

@@ -6,6 +6,7 @@
 import type { Count } from "../groups/group-counts.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
+import type { Deadman } from "../status/deadmen.ts";
 
 interface Correction {
   /** The real count at the last check. */
@@ -15,13 +16,15 @@ interface Correction {
 
 export class AnsweredCounts {
   readonly #context: NodeContext;
+  readonly #deadman: Deadman;
   readonly #corrections: GroupState<Correction>;
   /** The ticks of each query at the last check. */
   #before: readonly { readonly answered: number; readonly missed: number }[] = [];
   /** The intervals since the last check that was not skipped. */
   #intervals = 0;
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, deadman: Deadman) {
+    this.#deadman = deadman;
     this.#context = context;
     this.#corrections = context.groupMemo();
   }
@@ -41,8 +44,10 @@ export class AnsweredCounts {
       // A series may be sparse, so the results must add up to a whole interval.
       return scale <= this.#intervals ? scale : Infinity;
     });
-    const scale = Math.max(1, ...scales);
-    if (scale === Infinity) return undefined;
+    const blind = queries[scales.indexOf(Infinity)];
+    if (blind === undefined) this.#deadman.release();
+    else if (this.#deadman.holdFor(blind.source()?.id ?? "")) return undefined;
+    const scale = blind === undefined ? Math.max(1, ...scales) : 1;
     this.#intervals = 0;
     this.#before = queries.map(({ ticks }) => ({ ...ticks }));
     return counts.map(({ group, points }) => {

@@ -6,17 +6,22 @@
  */
 
 import type { Group } from "#model/group.ts";
+import type { CurrentWrite, PointOrigin } from "../ports.ts";
 import { type StateCodec, savedNumber } from "../snapshots/snapshot.ts";
 import type { GroupState } from "./group-state.ts";
 
 export interface Count {
   readonly group: Group;
   points: number;
+  /** Set if the group's last points came through a subscription. */
+  origin?: PointOrigin | undefined;
 }
 
 export class GroupCounts {
   readonly #state: GroupState<Count>;
   readonly #counts = new Set<Count>();
+  /** Set by a `deadman`, which needs the origins. */
+  current: CurrentWrite | undefined;
 
   /** `take` registers the codec with the pipeline and returns the per-group state. */
   constructor(take: (codec: StateCodec<Count>) => GroupState<Count>) {
@@ -37,10 +42,14 @@ export class GroupCounts {
   add(group: Group, points: number): void {
     let count = this.#state.get(group);
     if (count === undefined) {
-      count = this.#state.set(group, { group, points: 0 });
+      count = this.#state.set(group, { group, points: 0, origin: undefined });
       this.#counts.add(count);
     }
     count.points += points;
+    const write = this.current?.write;
+    if (write === undefined || write.origin === count.origin) return;
+    count.origin = write.origin;
+    write.origin?.watch();
   }
 
   delete(group: Group): void {
@@ -50,7 +59,7 @@ export class GroupCounts {
     this.#state.delete(group);
   }
 
-  counts(): Iterable<{ readonly group: Group; readonly points: number }> {
+  counts(): Iterable<Readonly<Count>> {
     return this.#counts;
   }
 }

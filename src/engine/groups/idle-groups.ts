@@ -8,6 +8,7 @@
  * - after many times their own longest gap, or when there are too many idle ones, if that cannot
  *   change a result or the user set `forget-silent`;
  * - likewise if they were seen too briefly to have a gap, and pile up in a task with constant churn;
+ * - whatever their state, the longest-idle ones above `IDLE_GROUPS_MAX`;
  * - under memory pressure, the longest-idle half in each sweep. Lost state is reported.
  */
 
@@ -53,8 +54,8 @@ export interface IdleGroupsDeps<T extends AgingTask> {
   isMemoryShort(): boolean;
   /** Memory pressure has evicted groups whose state may have mattered. */
   lostState(task: T, groups: number): void;
-  /** Called after each sweep, with the number of idle groups that stay because they have state. */
-  swept(kept: number): void;
+  /** Called after each sweep, with the number of idle groups with state that it has found. */
+  swept(stateful: number): void;
 }
 
 /** Groups that lost their state under memory pressure. */
@@ -118,7 +119,8 @@ export class IdleGroups<T extends AgingTask> {
     }
     const expendableCut = cutOf(expendable, isShort ? 0 : IDLE_GROUPS_MAX);
     const statefulCount = stateful.values().reduce((sum, count) => sum + count, 0);
-    const statefulCut = isShort ? cutOf(stateful, Math.floor(statefulCount / 2)) : Infinity;
+    const statefulMax = isShort ? Math.floor(statefulCount / 2) : Infinity;
+    const statefulCut = cutOf(stateful, Math.min(statefulMax, IDLE_GROUPS_MAX));
     for (const task of active) {
       const isExpendable = forgetsSilent || task.isEvictionLossless;
       const cut = isExpendable ? expendableCut : statefulCut;

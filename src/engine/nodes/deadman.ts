@@ -63,6 +63,11 @@ export function isDeadman(alert: NodeDefinition): boolean {
   return stats?.calls.some(({ name }) => name === UNGROUPED_THRESHOLD) === true;
 }
 
+/** Returns the node whose points a `deadman` counts, or `undefined` for any other alert node. */
+export function countedBy(alert: NodeDefinition): NodeDefinition | undefined {
+  return isDeadman(alert) ? alert.parents[0]?.parents[0]?.parents[0] : undefined;
+}
+
 /** True for a `deadman` that fires only while no point arrives at all. */
 export function firesOnSilence(alert: NodeDefinition): boolean {
   const stats = alert.parents[0]?.parents[0];

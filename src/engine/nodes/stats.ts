@@ -16,6 +16,7 @@ import { internShape } from "#model/shape.ts";
 import type { TickValue } from "#tick/environment.ts";
 import { AnsweredCounts } from "../batches/answered-counts.ts";
 import { argument, Calls, timerMs } from "../calls.ts";
+import { type CheckedCount, ForwardedCounts } from "../groups/forwarded-counts.ts";
 import type { Count, GroupCounts } from "../groups/group-counts.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { groupSeries } from "../groups/series-edit.ts";
@@ -88,13 +89,26 @@ function ungroupedThresholdOf(args: readonly TickValue[] | undefined): number | 
   return args === undefined ? undefined : argument(args, 0, "float").value;
 }
 
+/** Keeps the outage of a source out of the counts of a `deadman`. */
+type Corrector = AnsweredCounts | ForwardedCounts;
+
+function correctorOf(options: Options, context: NodeContext): Corrector | undefined {
+  const { interval, ungroupedThreshold: threshold } = options;
+  const { definition, services, task } = context;
+  const deadman = threshold === undefined ? undefined : services.deadmen?.of(task, definition);
+  if (threshold === undefined || deadman === undefined) return undefined;
+  if (task.type === "batch") return new AnsweredCounts(context, deadman);
+  context.watched().current = services.currentWrite;
+  return new ForwardedCounts(context, deadman, threshold, timerMs(interval));
+}
+
 class Stats {
   readonly #options: Options;
   readonly #context: NodeContext;
   readonly #watched: GroupCounts;
   readonly #series: GroupState<Series>;
   readonly #ungrouped: Group;
-  readonly #answered: AnsweredCounts | undefined;
+  readonly #corrector: Corrector | undefined;
   #partitions: PartitionTicks | undefined;
   /**
    * The total count at the last tick. If `undefined`, the total is emitted only while no group is
@@ -117,8 +131,7 @@ class Stats {
     this.#lastTotal = options.ungroupedThreshold === undefined ? undefined : 0;
     this.#watched = context.watched();
     this.#series = context.groupMemo();
-    const isQueried = options.ungroupedThreshold !== undefined && context.task.type === "batch";
-    if (isQueried && context.services.holdsDeadman) this.#answered = new AnsweredCounts(context);
+    this.#corrector = correctorOf(options, context);
     this.#ungrouped = context.groupTable().find(NAME, NO_DIMENSIONS, []);
   }
 
@@ -241,9 +254,10 @@ class Stats {
       return;
     }
     const seen = [...this.#watched.counts()];
-    const counts = this.#answered === undefined ? seen : this.#answered.correct(seen);
+    const counts: readonly CheckedCount[] | undefined =
+      this.#corrector === undefined ? seen : this.#corrector.correct(seen);
     if (counts === undefined) return;
-    for (const { group, points } of counts) this.#send(group, points, time);
+    for (const { group, isHeld, points } of counts) if (!isHeld) this.#send(group, points, time);
     this.#sendUngrouped(counts, time);
   }
 

@@ -3,7 +3,7 @@
 import type { SeriesTable } from "#model/series-table.ts";
 import { type Evictions, IdleGroups } from "../groups/idle-groups.ts";
 import { SeriesRenewal } from "../groups/series-renewal.ts";
-import { EVICTION_REPORTED_MS, EXPIRED_SERIES_MIN } from "../limits.ts";
+import { EVICTION_REPORTED_MS, EXPIRED_SERIES_MIN, IDLE_GROUPS_MAX } from "../limits.ts";
 import type { EngineServices } from "../ports.ts";
 import type { Task } from "./task.ts";
 import type { TaskMasterOptions } from "./task-master.ts";
@@ -15,13 +15,13 @@ interface SeriesCleanupDeps {
 }
 
 export class SeriesCleanup {
-  /** The idle groups that the last sweep has kept, because evicting them could change a result. */
-  keptGroups = 0;
   readonly #deps: SeriesCleanupDeps;
   readonly #idleGroups: IdleGroups<Task> | undefined;
   /** Groups expired since the series table was last reset. */
   #expired = 0;
   #evictions: Evictions | undefined;
+  /** When a sweep last found too many idle groups with state, in monotonic ms. */
+  #overflowMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: SeriesCleanupDeps, { idleGroups, groupIdleMs = 0 }: TaskMasterOptions) {
     this.#deps = deps;
@@ -34,8 +34,8 @@ export class SeriesCleanup {
       isMemoryShort,
       tasks: () => (groupIdleMs > 0 ? [] : deps.tasks()),
       lostState: ({ definition }, groups) => this.#reportEviction(definition.id, groups),
-      swept: (kept) => {
-        this.keptGroups = kept;
+      swept: (stateful) => {
+        if (stateful > IDLE_GROUPS_MAX) this.#overflowMs = deps.services.clock.monoMs();
         if (renewal.isDue(isMemoryShort())) this.#deps.table.restart();
       },
     });
@@ -60,6 +60,11 @@ export class SeriesCleanup {
   evictions(): Evictions | undefined {
     const ageMs = this.#deps.services.clock.monoMs() - (this.#evictions?.lastMs ?? 0);
     return ageMs < EVICTION_REPORTED_MS ? this.#evictions : undefined;
+  }
+
+  /** True if groups have recently lost their state because too many were idle. */
+  get hasTooManyIdleGroups(): boolean {
+    return this.#deps.services.clock.monoMs() - this.#overflowMs < EVICTION_REPORTED_MS;
   }
 
   #reportEviction(task: string, groups: number): void {

@@ -345,9 +345,11 @@ export class WriteQueue {
     points: readonly Point[],
     first: number,
     parsed: ParsedPoints | undefined,
-    { chunk: { except }, forkVersion }: Job,
+    { chunk, forkVersion }: Job,
   ): number {
-    const { clock } = this.#services;
+    const { clock, currentWrite } = this.#services;
+    const { except } = chunk;
+    if (currentWrite) currentWrite.write = chunk;
     const limit = Math.min(points.length, first + this.#run.points);
     const end = this.#master.fork.runEnd(points, first, limit);
     const start = clock.monoMs();
@@ -361,6 +363,7 @@ export class WriteQueue {
       const whole = points.slice(first, end).map((point, i) => parsed?.whole?.(first + i) ?? point);
       this.#master.pushRun(whole, 0, whole.length);
     }
+    if (currentWrite) currentWrite.write = undefined;
     const tookMs = clock.monoMs() - start;
     if (end > first) this.#run.took(end - first, tookMs);
     // Storing and routing the alerts of such a run takes as long again, in the next iteration.
@@ -383,6 +386,7 @@ export class WriteQueue {
     if (this.#run.arePointsCostly) return false;
     const { joined, length } = job.lane;
     if (joined === undefined) return length > 1;
+    if (joined.writes[0]?.chunk.origin !== job.chunk.origin) return false;
     return joined.next === 0 && joined.points.length + joined.writes.length < RUN_POINTS_MAX;
   }
 
@@ -425,6 +429,7 @@ export class WriteQueue {
     }
     job.written = points;
     job.points = points;
+    const isRepeatable = bad > 0 && cursor.lacksTimestamps === false;
     job.outcome =
       recoded === 0 && bad === 0
         ? { kind: "written", points: lines }
@@ -433,6 +438,7 @@ export class WriteQueue {
             points: lines,
             ...(recoded > 0 ? { recoded } : {}),
             ...(bad > 0 ? { refused: { count: bad, first: firstBad, errors } } : {}),
+            ...(isRepeatable && { isRepeatable }),
           };
     return true;
   }

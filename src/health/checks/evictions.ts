@@ -24,21 +24,22 @@ export const idleGroups: HealthCheck = {
   alerts: [
     {
       id: "memory:MEMBER:idle-groups",
-      fires: "Rules keep the state of too many [idle groups](operations.md#idle-groups).",
-      advice: "give it more memory, or set [task] groups-max",
+      fires:
+        "There were too many [idle groups](operations.md#idle-groups), so some lost their state.",
+      advice: "set [task] forget-silent or group-idle",
     },
   ],
   delay: "trouble-after",
 };
 
 export function idleGroupIssues(
-  kept: number,
+  hasTooMany: boolean,
   member: { readonly id: string; readonly name: string },
 ): readonly HealthIssue[] {
-  if (kept <= IDLE_GROUPS_MAX) return [];
+  if (!hasTooMany) return [];
   const message =
-    `Tasks on ${member.name} keep the state of more than ${IDLE_GROUPS_MAX} series that have stopped ` +
-    "reporting. To free that memory, set [task] forget-silent = true";
+    `Tasks on ${member.name} had state for more than ${IDLE_GROUPS_MAX} series that have stopped ` +
+    "reporting, so the longest-idle ones were evicted. If such series never return, set [task] forget-silent = true";
   const name = `${member.name}:idle-groups`;
   return [{ kind: "memory", name, level: WARNING, member: member.id, message }];
 }

@@ -28,7 +28,8 @@ import { rotas } from "./rotas.ts";
 import { lostInputs, silentInputs, unusableInputs } from "./rule-inputs.ts";
 import { silentMember } from "./silent-member.ts";
 import { skippedWork } from "./skipped-work.ts";
-import { degradedSources, downSources } from "./sources.ts";
+import { sqlTimeZones, ungrantedLogStores } from "./source-exceptions.ts";
+import { degradedSources, downSources, downSubscriptions } from "./sources.ts";
 import { failingTasks } from "./tasks.ts";
 import { dailySummary } from "./unreached.ts";
 import { unreadableData } from "./unreadable-data.ts";
@@ -53,6 +54,9 @@ export const HEALTH_CHECKS = {
   unconfiguredHandlers,
   missedRecipients,
   downSources,
+  downSubscriptions,
+  sqlTimeZones,
+  ungrantedLogStores,
   members,
   unjoinedPeers,
   downPartitions,

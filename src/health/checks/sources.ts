@@ -3,6 +3,7 @@
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { QueryProblem } from "#engine/batches/query-report.ts";
 import type { SourceName } from "#engine/io-ports.ts";
+import type { Deadman } from "#engine/status/deadmen.ts";
 import { Debouncer } from "../debounce.ts";
 import { few } from "../doctor/few.ts";
 import type { HealthCheck } from "../health-check.ts";
@@ -42,6 +43,35 @@ export const degradedSources: HealthCheck = {
   delay: "trouble-after",
 };
 
+export const downSubscriptions: HealthCheck = {
+  alerts: [
+    {
+      id: "input:influxdb:NAME",
+      fires:
+        "An InfluxDB that forwards points is down, so [`deadman` alerts are held](nodes/deadman.md#outages-of-a-source).",
+      advice: "check InfluxDB and its log",
+    },
+  ],
+  // The alert stands in for those of the `deadman`, which has already waited for its interval.
+  delay: "none",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+};
+
+/** A restart of InfluxDB that is shorter than this raises no alert. */
+const RESTART_MS = 10_000;
+
+export function downSubscriptionIssues(
+  down: readonly (Readonly<Record<"source" | "name" | "problem", string>> & { downMs: number })[],
+  held: readonly Pick<Deadman, "hold" | "task">[],
+): readonly HealthIssue[] {
+  return down.flatMap(({ downMs, name, problem, source }) => {
+    const tasks = held.flatMap(({ hold, task }) => (hold?.source === source ? task.id : []));
+    if (tasks.length === 0 || downMs < RESTART_MS) return [];
+    const message = `The InfluxDB ${name} does not respond and sends no points, so its rules (${few(subjectsOf(tasks))}) cannot tell which hosts are alive: ${problem}`;
+    return { kind: "input", name: source, level: CRITICAL, message };
+  });
+}
+
 export interface SourceCheckDeps {
   /** The `[[prometheus]]` entries. */
   entries(): readonly { readonly name: string; readonly url: string }[];
@@ -60,8 +90,6 @@ export interface SourceCheckDeps {
 
 export interface SourceCheckSettings {
   readonly lastingMs: number;
-  /** `[alert] source-alerts`. */
-  readonly hasSourceAlerts: boolean;
 }
 
 export class SourceCheck {
@@ -136,9 +164,14 @@ export class SourceCheck {
   }
 
   #issueOf({ id, title }: SourceName, problem: string): FoundIssue {
-    const level = this.#settings.hasSourceAlerts ? CRITICAL : WARNING;
     const recovery = { by: "query", owner: id } as const;
-    return { kind: "input", name: id, level, message: `The ${title} ${problem}`, recovery };
+    return {
+      kind: "input",
+      name: id,
+      level: CRITICAL,
+      message: `The ${title} ${problem}`,
+      recovery,
+    };
   }
 }
 

@@ -3,8 +3,7 @@
 import { dataTimeOf, startOf } from "#alert/events/event.ts";
 import type { Labels } from "#alert/events/group-notification.ts";
 import { INFO, levelName } from "#alert/level.ts";
-import { alertView } from "#alert/message/alert-view.ts";
-import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
+import { alertView, copyOfLabels, isFromPrometheus } from "#alert/message/alert-view.ts";
 import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { labelsOf as promLabelsOf } from "#alertmanager/labels.ts";
 import { routedId } from "#alertmanager/routed-topics.ts";
@@ -120,9 +119,10 @@ function receiverTest(pattern: string): (destination: Destination) => boolean {
 }
 
 /** Tags identify only an alert from Prometheus, so any other also gets the reserved labels. */
-function labelsOf({ topic, state: { id, level, tags = {} } }: ListedAlert): Labels {
-  const labels = promLabelsOf(tags);
-  if (topic === RULES_TOPIC && Object.keys(labels).length > 0) return labels;
+function labelsOf({ topic, state }: ListedAlert): Labels {
+  const { id, level } = state;
+  const labels = promLabelsOf(copyOfLabels(topic, state));
+  if (isFromPrometheus(topic, state) && Object.keys(labels).length > 0) return labels;
   return sorted({
     ...labels,
     [RESERVED_LABELS.topic]: topic,

@@ -1,6 +1,6 @@
 /** The `filter` parameter of Alertmanager's lists. */
 
-import type { Matcher } from "#matchers/matcher.ts";
+import { asLabelMatcher, type Matcher } from "#matchers/matcher.ts";
 import { parseLabelMatcher } from "#matchers/syntax.ts";
 import { regexError } from "#tick/lambda/regex.ts";
 import { badRequest } from "../errors.ts";
@@ -9,7 +9,7 @@ import { badRequest } from "../errors.ts";
 export function parseFilter(texts: readonly string[] = []): readonly Matcher[] {
   return texts.map((text) => {
     const matcher = parseLabelMatcher(text, regexError);
-    if (typeof matcher !== "string") return matcher;
+    if (typeof matcher !== "string") return asLabelMatcher(matcher);
     throw badRequest(`invalid filter ${JSON.stringify(text)}: ${matcher}`);
   });
 }

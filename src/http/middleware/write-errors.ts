@@ -28,6 +28,8 @@ const HINTS: readonly (readonly [mistake: RegExp, advice: string])[] = [
   ],
 ];
 
+const PARTIAL_WRITE = "partial write: ";
+
 export function invalidLinesError(errors: readonly string[]): ApiError {
   const hint = HINTS.find(([pattern]) => errors.some((error) => pattern.test(error)))?.[1];
   const lines = [...errors, ...(hint === undefined ? [] : [`hint: ${hint}`])];
@@ -37,7 +39,11 @@ export function invalidLinesError(errors: readonly string[]): ApiError {
 /** Clients of InfluxDB recognize the prefix, and do not send the accepted lines again. */
 export function partialLinesError({ errors }: RefusedPoints, accepted: number): ApiError {
   const error = invalidLinesError(errors);
-  return accepted === 0 ? error : new ApiError(400, `partial write: ${error.message}`, "text");
+  return accepted === 0 ? error : new ApiError(400, PARTIAL_WRITE + error.message, "text");
+}
+
+export function isPartialWrite({ message }: ApiError): boolean {
+  return message.startsWith(PARTIAL_WRITE);
 }
 
 /** Status 400 stops clients from retrying, which is right because the other points were accepted. */

@@ -161,7 +161,7 @@ export async function handleWrite(
 function write(
   chunk: SentChunk | WriteChunk,
   call: RouteRequest,
-  { isInflux }: WriteSender,
+  { address, isInflux }: WriteSender,
   { engine, subscriptions }: Uses,
 ): Promise<WriteOutcome> {
   if ("open" in chunk) return engine.take(chunk);
@@ -170,7 +170,9 @@ function write(
   const { doubled, replicas } = subscriptions;
   const accept = (one: WriteChunk): Promise<WriteOutcome> =>
     isForwarded ? replicas.write(one, subscriptions.spoolFor(one) ?? engine) : engine.write(one);
-  return doubled.isOpen ? doubled.write(routeOf(call.search), chunk, accept) : accept(chunk);
+  const origin = isForwarded ? subscriptions.originOf(address, chunk) : undefined;
+  const marked = origin === undefined ? chunk : { ...chunk, origin };
+  return doubled.isOpen ? doubled.write(routeOf(call.search), marked, accept) : accept(marked);
 }
 
 function rejectionOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }>): ApiError {

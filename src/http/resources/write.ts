@@ -1,10 +1,9 @@
 /**
  * `/write`, `/api/v2/write` and `/api/v3/write_lp`: line protocol.
  *
- * A body with an invalid line gets status 400, and its valid lines are accepted only with
- * `partial-writes`. The response is sent once all tasks have processed the points and the resulting
- * alerts are durable. If the engine's backlog is full or too many writes are in flight, the status
- * is 503 and nothing is written.
+ * A body with an invalid line gets status 400, and its valid lines are accepted. The response is
+ * sent once all tasks have processed the points and the resulting alerts are durable. If the engine's
+ * backlog is full or too many writes are in flight, the status is 503 and nothing is written.
  *
  * `/api/v2/write` is an extension for InfluxDB 2 clients. Its bucket is `db/rp` or `db`, and its
  * errors have that API's format.
@@ -16,7 +15,7 @@ import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import type { WriteHandler } from "../direct-routes.ts";
 import { ApiError, asCoded, badRequest } from "../errors.ts";
-import { asInfluxV1 } from "../middleware/write-errors.ts";
+import { asInfluxV1, isPartialWrite } from "../middleware/write-errors.ts";
 import { handleWrite, type WriteTarget } from "../middleware/write-handler.ts";
 import { isTelegraf } from "../middleware/write-sender.ts";
 import { routesUsing, V2_WRITE, V3_WRITE } from "../route.ts";
@@ -54,20 +53,19 @@ const V3_UNITS: ReadonlyMap<string, Precision> = new Map([
 const v1: WriteHandler = (call, services) =>
   handleWrite(call, services, {
     target: targetFromDatabase,
-    keepsGood: services.settings.partialWrites,
-    formatError: (error) =>
-      asInfluxV1(error, services.settings.partialWrites || isTelegraf(call.request)),
+    keepsGood: true,
+    formatError: (error) => asInfluxV1(error, isPartialWrite(error) || isTelegraf(call.request)),
   });
 const v2: WriteHandler = (call, services) =>
   handleWrite(call, services, {
     target: targetFromBucket,
-    keepsGood: services.settings.partialWrites,
+    keepsGood: true,
     formatError: asCoded,
   });
 const v3: WriteHandler = (call, services) =>
   handleWrite(call, services, {
     target: targetOfV3,
-    keepsGood: services.settings.partialWrites && call.search.get("accept_partial") !== "false",
+    keepsGood: call.search.get("accept_partial") !== "false",
     formatError: ({ status, message }) => new ApiError(status, message, "compact"),
   });
 

@@ -3,7 +3,7 @@
  *
  * Equal bytes alone do not prove a retry, because two scripts can write the same line. If a
  * connection closes before its response, the server skips one identical request from the same
- * address.
+ * address. Some clients also retry after status 400, so it skips every repeat of a partial write.
  */
 
 import type { WriteOutcome } from "#engine/ports.ts";
@@ -21,7 +21,7 @@ export class ResentRequests {
   readonly #clock: Clock;
   /** The newest attempt of each request that has no response yet. */
   readonly #inProgress = new Map<bigint, Attempt>();
-  /** The outcomes of the evaluated requests whose clients have left. */
+  /** The outcomes of the evaluated requests whose clients have left, or got an error. */
   readonly #unacknowledged: RecentMap<bigint, WriteOutcome>;
 
   constructor(clock: Clock) {
@@ -51,9 +51,12 @@ export class ResentRequests {
     // A repeated remote write is still decoded, because the response needs its counts.
     if (known !== undefined && "open" in chunk) await evaluate(withoutPoints(chunk));
     const outcome = known ?? (await evaluate(chunk));
-    if (outcome.kind !== "written" || !(await hasLeft(sender, this.#clock))) return outcome;
+    if (outcome.kind !== "written") return outcome;
     // A line without a timestamp is a new point each time.
-    if ("open" in chunk || hasAllTimestamps(body)) this.#unacknowledged.set(key, outcome);
+    const mayBeResent =
+      outcome.isRepeatable ||
+      ((await hasLeft(sender, this.#clock)) && ("open" in chunk || hasAllTimestamps(body)));
+    if (mayBeResent) this.#unacknowledged.set(key, outcome);
     return outcome;
   }
 }

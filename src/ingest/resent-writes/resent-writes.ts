@@ -101,7 +101,9 @@ export class ResentWrites {
       const outcome = await evaluate(evaluated ? after(chunk, evaluated) : chunk);
       if (outcome.kind !== "written") return outcome;
       const keys = (await hasLeft(sender, this.#clock)) ? [own, shared] : [own];
-      excuse = this.#hasTimedOut(given) ? { ...batchOf(body), keys } : undefined;
+      // Telegraf's `http` output also resends a batch after the status 400 of a partial write.
+      const mayBeResent = outcome.isRepeatable || this.#hasTimedOut(given);
+      excuse = mayBeResent ? { ...batchOf(body), keys } : undefined;
       const isSlow = this.#clock.monoMs() - arrivedMs >= SLOW_RESPONSE_MS;
       const isDoubtful = isSlow && excuse === undefined && !("open" in chunk);
       this.#answered.record(own, sender, isDoubtful ? body : undefined);

@@ -7,6 +7,7 @@
  */
 
 import type { InfluxClient } from "#clients/influx/client.ts";
+import { InfluxError } from "#clients/influx/influx-http.ts";
 import type { InfluxdbSection } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -130,6 +131,16 @@ export class SubscriptionLink {
     if (this.running === 0) return 0;
     const counts = this.#servers.map(({ client }) => droppedWrites(client, signal).catch(() => 0));
     return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
+  }
+
+  /** Rejects if no server responds. One that only refuses the request is up. */
+  async ping(signal: AbortSignal): Promise<void> {
+    const pings = this.#servers.map(({ client }) =>
+      client.ping(signal).catch((error: unknown) => {
+        if (!(error instanceof InfluxError) || (error.status ?? 500) >= 500) throw error;
+      }),
+    );
+    await Promise.any(pings).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
   }
 
   isSubscribed(policy: Policy): boolean {

@@ -8,6 +8,7 @@
  * pass.
  */
 
+import { withTimeout } from "#clients/http.ts";
 import { InfluxError } from "#clients/influx/influx-http.ts";
 import { type InfluxdbSection, influxClientOf, toMs } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
@@ -18,6 +19,7 @@ import type { Random } from "#lib/random.ts";
 import {
   ABANDONED_MAX,
   DEPARTED_MAX,
+  OUTAGE_PING_TIMEOUT_MS,
   PASS_MS_MAX,
   RETRY_FACTOR,
   RETRY_FIRST_MS,
@@ -34,6 +36,7 @@ import {
   type SubscriptionNames,
   subscriptionNames,
 } from "./names.ts";
+import { SubscriptionOutages } from "./outages.ts";
 import { ReplicaDedup } from "./replica-dedup.ts";
 import type { Policy } from "./rows.ts";
 import type { SubscriptionTokens } from "./server-subscriptions.ts";
@@ -106,6 +109,7 @@ export class Subscriptions {
   /** Deduplicates writes while a subscription is being replaced. */
   readonly dedup: WriteDedup;
   readonly replicas: ReplicaDedup;
+  readonly outages: SubscriptionOutages;
   readonly #options: SubscriptionsOptions;
   #links: ManagedLink[] = [];
   #linkedClusterId: string;
@@ -121,6 +125,15 @@ export class Subscriptions {
     this.replicas = new ReplicaDedup(options.clock, (policy) =>
       this.#links.reduce((most, { link }) => Math.max(most, link.copiesOf(policy)), 1),
     );
+    this.outages = new SubscriptionOutages({
+      clock: options.clock,
+      subscribed: (policy) =>
+        this.#links.flatMap(({ link }) => (link.isSubscribed(policy) ? link.section.name : [])),
+      ping: (name) =>
+        withTimeout(options.clock, OUTAGE_PING_TIMEOUT_MS, undefined, async (signal) =>
+          this.#links.find(({ link }) => link.section.name === name)?.link.ping(signal),
+        ),
+    });
     this.#linkedClusterId = options.identity.clusterId();
     this.#links = options.sections.flatMap((section) => this.#manage(section));
   }
@@ -205,6 +218,7 @@ export class Subscriptions {
   async stop(): Promise<void> {
     this.#closed = true;
     this.dedup.close();
+    this.outages.close();
     for (const managed of this.#links) {
       await this.#stop(managed);
       await managed.link.close();
@@ -280,7 +294,10 @@ export class Subscriptions {
     const { hostname, httpPort, tokens, random, clock, sharedSecret = "" } = this.#options;
     const { dedup } = this;
     const write = (chunk: WriteChunk): Promise<WriteOutcome> =>
-      this.replicas.write(chunk, this.#options);
+      this.replicas.write(
+        { ...chunk, origin: this.outages.recordWrite(`udp ${section.name}`, chunk) },
+        this.#options,
+      );
     const clients = [...new Set(section.urls)].map((url) =>
       influxClientOf({ ...section, urls: [url] }, clock, sharedSecret),
     );

@@ -122,6 +122,7 @@ export class LineProtocolCursor implements PointCursor {
   bad = 0;
   firstBad = 0;
 
+  lacksTimestamps = false;
   readonly #space: SeriesSpace;
   readonly #body: Uint8Array;
   #ownView: DataView | undefined;
@@ -375,7 +376,9 @@ export class LineProtocolCursor implements PointCursor {
     if (this.#times !== undefined) this.#switchTo(this.#times, from);
     this.#ms = this.#now.ms;
     this.#ns = this.#now.ns;
-    return body[from] === NEWLINE ? from + 1 : afterReturn(body, from);
+    const next = body[from] === NEWLINE ? from + 1 : afterReturn(body, from);
+    if (next !== UNKNOWN) this.lacksTimestamps = true;
+    return next;
   }
 
   /** Sets the default timestamp to that of the part containing offset `at`. */
@@ -477,6 +480,7 @@ export class LineProtocolCursor implements PointCursor {
     const wanted = this.#wants === undefined ? true : this.#wants(series);
     measurement.fields = measurement.fields.take(parsed, parsed.values, wanted);
     const { ms, ns } = parsed.time ?? this.#now;
+    if (parsed.time === undefined) this.lacksTimestamps = true;
     if (wanted === false) return;
     const index = this.points.push(measurement.fields.point(series, ms, ns)) - 1;
     if (!measurement.fields.hasDeferred) return;

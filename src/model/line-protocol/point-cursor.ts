@@ -40,6 +40,8 @@ export interface PointCursor extends ParsedPoints {
   readonly errors: readonly string[];
   /** Number of lines decoded as Windows-1252 because they were not valid UTF-8. */
   readonly recoded: number;
+  /** True if a valid line has no timestamp. */
+  readonly lacksTimestamps?: boolean;
   /**
    * Parses about `linesMax` more items and returns true when done. Throws if the whole input is
    * unusable.

@@ -43,11 +43,20 @@ export async function sourceSettingAdvisories(
 
 /** Skips the scripts of rule files, which have a note of their own, and invalid scripts. */
 export function queryNodesOf(
+  task: StoredTask,
+  environment: TickEnvironment,
+): readonly NodeDefinition[] {
+  const { script } = task;
+  if (!script.includes("querySQL") && (!script.includes("queryProm") || script.includes(".group(")))
+    return [];
+  return evaluatedNodes(task, environment);
+}
+
+/** An invalid script has no nodes. */
+export function evaluatedNodes(
   { script, vars }: StoredTask,
   environment: TickEnvironment,
 ): readonly NodeDefinition[] {
-  if (!script.includes("querySQL") && (!script.includes("queryProm") || script.includes(".group(")))
-    return [];
   try {
     return evaluateScript(script, { environment, vars: varValues(parseVars(vars)), isToRun: true })
       .nodes;

@@ -112,9 +112,7 @@ describe.skipIf(missingProgram("loki") !== undefined)("on a real Loki", () => {
   test("with a tenant in each group, a faulty rule is no outage, and a stopped Loki is one", async () => {
     const loki = await opened(startLoki({ tenant: "shop" }));
     await loki.push(linesAt(Date.now()));
-    const server = await openRuleServer(
-      `${entry("loki", loki)}[alert]\nsource-alerts = true\ntrouble-after = "3s"`,
-    );
+    const server = await openRuleServer(`${entry("loki", loki)}[alert]\ntrouble-after = "3s"`);
     const group = { headers: ["X-Scope-OrgID: shop"] };
     await expectRejected(
       server,

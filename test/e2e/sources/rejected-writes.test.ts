@@ -13,7 +13,6 @@ test("invalid lines over HTTP and UDP raise one health alert, which resolves whe
   const port = await freePort("127.0.0.1");
   const daemon = await startLone({
     directory,
-    http: "partial-writes = true",
     sections: `[alert]\ntrouble-after = "1s"\nnotify-all-health-alerts = true
 [[udp]]\nenabled = true\nbind-address = "127.0.0.1:${port}"\ndatabase = "db"`,
   });

@@ -37,7 +37,8 @@ const DIALECTS = {
   mariadb: MYSQL,
   mysql: MYSQL,
 };
-const NEW = 'defaults = "1.5"';
+/** Rules queried the database before the upgrade. */
+const STORED = { get: (id) => ({ id, tasks: ["rule"] }) };
 const clock = new VirtualClock({ ms: Date.parse("2025-01-15T00:00Z"), ns: 0 });
 const at = (ms) => ({ ms, ns: 0 });
 
@@ -47,10 +48,14 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
     describe.skipIf(missing !== undefined)(`${kind} in ${zone} ${missing ?? ""}`, () => {
       let server: SqlServer;
       let own: SqlQueries;
-      const open = (top, keys = "", username = kind === "postgres" ? "postgres" : "root") => {
-        const text = `data_dir = "/d"\n${top}\n[[sql]]\ntype = "${server.type}"\nurl = "${server.url}"\nusername = "${username}"\n${keys}`;
+      const open = (
+        exceptions,
+        keys = "",
+        username = kind === "postgres" ? "postgres" : "root",
+      ) => {
+        const text = `data_dir = "/d"\n[[sql]]\ntype = "${server.type}"\nurl = "${server.url}"\nusername = "${username}"\n${keys}`;
         const { config } = loadConfig({ file: { path: "k.conf", text } });
-        return new SqlQueries({ config: () => config, clock });
+        return new SqlQueries({ config: () => config, clock, exceptions });
       };
       async function points(text, { on = own, start = 0, stop = Date.now(), ...more } = {}) {
         const found = [];
@@ -75,7 +80,7 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
       beforeAll(async () => {
         server = await startSqlServer(kind, { zone });
         await server.admin(`CREATE TABLE events (id int, ${dialect.types})`);
-        own = open(NEW);
+        own = open(undefined);
       }, 120_000);
       afterAll(() => server?.[Symbol.asyncDispose]());
 
@@ -99,21 +104,22 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
         expect(await cells(query)).toEqual(expected);
       });
 
-      test("stays in UTC with older defaults, and names the difference until a zone is chosen", async () => {
+      test("stays in UTC for stored rules, and names the difference until a zone is chosen", async () => {
         await fill([Date.parse("2025-07-01T12:00Z")]);
         const hour = (on) => cells("SELECT extract(hour FROM zoned) AS h FROM events", { on });
         const notes = (on) => on.zoneDifferences([""]);
-        expect(await hour(open(""))).toEqual([["12"]]);
-        expect(await hour(open(NEW, 'time-zone = "UTC"'))).toEqual([["12"]]);
-        expect(await hour(open("", 'time-zone = "-03:00"'))).toEqual([["9"]]);
-        expect(await hour(open("", 'time-zone = "database"'))).toEqual(await hour(own));
-        expect(await notes(open(""))).toMatchObject([
+        expect(await hour(open(STORED))).toEqual([["12"]]);
+        expect(await hour(open(undefined, 'time-zone = "UTC"'))).toEqual([["12"]]);
+        expect(await hour(open(STORED, 'time-zone = "-03:00"'))).toEqual([["9"]]);
+        expect(await hour(open(STORED, 'time-zone = "database"'))).toEqual(await hour(own));
+        expect(await notes(open(STORED))).toMatchObject([
           { problem: expect.stringMatching(/has the time zone \w+/) },
         ]);
-        expect([...(await notes(own)), ...(await notes(open("", 'time-zone = "UTC"')))]).toEqual(
-          [],
-        );
-        const named = hour(open("", 'time-zone = "Asia/Tokyo"'));
+        expect([
+          ...(await notes(own)),
+          ...(await notes(open(STORED, 'time-zone = "UTC"'))),
+        ]).toEqual([]);
+        const named = hour(open(STORED, 'time-zone = "Asia/Tokyo"'));
         if (kind === "postgres") expect(await named).toEqual([["21"]]);
         else await expect(named).rejects.toThrow("mysql_tzinfo_to_sql");
       });
@@ -208,7 +214,7 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
 
       test("rows-max applies with and without a limit in the statement", async () => {
         await fill([1000, 2000, 3000]);
-        const on = open(NEW, "rows-max = 2");
+        const on = open(undefined, "rows-max = 2");
         for (const limit of ["", "LIMIT 3", "LIMIT 1000 OFFSET 0"])
           await expect(points(`SELECT id FROM events ${limit}`, { on })).rejects.toThrow("2 rows");
         expect(await points("SELECT id FROM events LIMIT 2", { on })).toHaveLength(2);
@@ -275,7 +281,7 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
         );
         const login = (keys) =>
           cells("SELECT 1 AS n", {
-            on: open(NEW, `password = "${password}"\n${keys}`, "kapacitor"),
+            on: open(undefined, `password = "${password}"\n${keys}`, "kapacitor"),
           });
         for (const keys of [
           "allow-public-key-retrieval = true",

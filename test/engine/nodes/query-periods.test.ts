@@ -755,12 +755,12 @@ describe("a rule that reads periods", () => {
 
 describe("a deadman below a query", () => {
   /** Host b is silent from second 200. Each host has ten points per interval. */
-  async function alertsOf(holdsDeadman: boolean, disturb: (second: number, t) => unknown) {
+  async function alertsOf(disturb: (second: number, t) => unknown) {
     const respond = async (second, take) => {
       await disturb(second, t);
       await hosts("a", ...(second < 200 ? ["b"] : []))(take);
     };
-    const { t, advance, start } = open(respond, { holdsDeadman });
+    const { t, advance, start } = open(respond);
     start(`batch|querySQL('SELECT 1').every(2s)|deadman(4.0, 20s).id('{{ index .Tags "host" }}')
       .stateChangesOnly().topic('t')`);
     await advance(400);
@@ -773,10 +773,14 @@ describe("a deadman below a query", () => {
     ["a hang", (second, t) => second === 50 && new Promise((end) => t.clock.after(85_000, end))],
     ["frequent failures", (second) => second > 40 && second % 10 !== 2 && fail()],
   ])("keeps its level during %s, and fires for a silent host", async (_, disturb) => {
-    expect(await alertsOf(true, disturb)).toEqual(["b 3 true"]);
+    expect(await alertsOf(disturb)).toEqual(["b 3 true"]);
   });
 
-  test("fires for every host during an outage without source-alerts", async () => {
-    expect(await alertsOf(false, outage)).toContain("a 3 false");
+  test("fires for every host during an outage if the hold is refused", async () => {
+    const refuse = (second, t) => {
+      for (const { hold } of t.engine.deadmen.held()) hold.isRefused = true;
+      return outage(second);
+    };
+    expect(await alertsOf(refuse)).toContain("a 3 false");
   });
 });

@@ -34,7 +34,7 @@ async function open() {
   const save = async (more = {}) =>
     (await send("POST", "/api/v2/silences", silence(more))).silenceID;
   const names = async (query: string) =>
-    (await get(`alerts?${query}`)).map(({ labels }) => labels.alertname ?? labels.host).toSorted();
+    (await get(`alerts?${query}`)).map(({ labels }) => labels.host ?? labels.alertname).toSorted();
   for (const tags of [
     { alertname: "A", job: "db" },
     { alertname: "B", job: "db2" },
@@ -57,6 +57,16 @@ describe("alerts", () => {
     ["filter=kapacitor_topic=cpu", ["h1"]],
   ])("the query %p selects %p", async (query, expected) => {
     expect(await (await open()).names(query)).toEqual(expected);
+  });
+
+  test("a script's alert has the labels that silences match", async () => {
+    const { get, names, service } = await open();
+    service.publish(event({ topic: "ops", taskName: "disk", tags: { host: "db1" } }), "cluster");
+    await quiet();
+    expect(await names("filter=alertname=disk&filter=severity=critical")).toEqual(["db1"]);
+    expect(await get("alerts?filter=host=db1")).toMatchObject([
+      { labels: { alertname: "disk", severity: "critical", kapacitor_topic: "ops" } },
+    ]);
   });
 
   test("a silence made from all labels of a listed alert covers only that alert", async () => {
@@ -96,7 +106,7 @@ describe("alerts", () => {
         )
         .toSorted();
     expect(await shown("")).toEqual([
-      "main:cpu:alert2/fake0 host,kapacitor_id,kapacitor_level,kapacitor_topic 1",
+      "main:cpu:alert2/fake0 alertname,host,kapacitor_id,kapacitor_level,kapacitor_topic,severity 1",
       "none  1",
       "prometheus/a alertname,job 1",
       "prometheus/db job 1",

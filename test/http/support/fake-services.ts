@@ -439,6 +439,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       relink: async () => {},
       doubled: new WriteDedup(clock),
       replicas: new ReplicaDedup(clock, () => 1),
+      originOf: () => undefined,
       spoolFor: () => undefined,
     },
     udfs: new Map([
@@ -499,7 +500,6 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       pprofEnabled: false,
       sharedSecret: "",
       writeTracing: false,
-      partialWrites: false,
       ...settings,
     },
     statistics: () => [{ name: "cluster", tags: {}, values: { packets_sent: 3 } }],

@@ -118,8 +118,7 @@ test("a rule that briefly exceeds its alert limit raises a health alert, which t
 });
 
 function duringOutage(members: number): Chain {
-  const settings = "source-alerts = true";
-  const chain = new Chain({ kind: "sql", members, seed: 1, hasHealthRoute: true, settings });
+  const chain = new Chain({ kind: "sql", members, seed: 1, hasHealthRoute: true });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.start();
   chain.run(2);

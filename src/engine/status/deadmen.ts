@@ -1,0 +1,66 @@
+/** The running `deadman` nodes, and the outages for which they hold their alerts. */
+
+import type { RaisedEvent } from "#alert/events/event.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import type { RunningTask } from "../ports.ts";
+
+/** Where a `deadman` publishes its alerts. */
+export type DeadmanTopic = Pick<RaisedEvent, "isUntaken" | "topic">;
+
+export interface Hold {
+  /** The ID of the source that does not deliver. */
+  readonly source: string;
+  /** Set by `health/held-deadmen.ts` if no other alert tells the receivers of the `deadman`. */
+  isRefused: boolean;
+}
+
+/** What the `stats` node and the alert node of one `deadman` share. */
+export class Deadman {
+  readonly task: Pick<RunningTask, "id" | "team">;
+  topics: readonly DeadmanTopic[] = [];
+  /** True if the configured ID lacks the group. */
+  hasSharedId = false;
+  hold: Hold | undefined;
+
+  constructor(task: Deadman["task"]) {
+    this.task = task;
+  }
+
+  /** Call it at each check that a source would falsify. Returns false if the alerts must fire. */
+  holdFor(source: string): boolean {
+    if (this.hold?.source !== source) this.hold = { source, isRefused: false };
+    return !this.hold.isRefused;
+  }
+
+  release(): void {
+    this.hold = undefined;
+  }
+}
+
+export class Deadmen {
+  readonly #byTask = new WeakMap<RunningTask, Map<string, Deadman>>();
+  readonly #running = new Set<Deadman>();
+
+  /** Returns the same object for both nodes of a `deadman`. */
+  of(task: RunningTask, stats: NodeDefinition): Deadman {
+    const all = this.#byTask.getOrInsertComputed(task, () => new Map());
+    return all.getOrInsertComputed(stats.name, () => new Deadman(task));
+  }
+
+  /** Returns the function to call when the task stops. */
+  run(deadman: Deadman): () => void {
+    this.#running.add(deadman);
+    return () => {
+      this.#running.delete(deadman);
+      deadman.release();
+    };
+  }
+
+  held(): readonly Deadman[] {
+    return [...this.#running].filter(({ hold }) => hold !== undefined);
+  }
+
+  tasksWithSharedId(): ReadonlySet<string> {
+    return new Set([...this.#running].flatMap((one) => (one.hasSharedId ? one.task.id : [])));
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Makes sure that a `deadman` is never held for an alert that its receivers do not get.
+ *
+ * While a source fails, its health alert is copied to the topics of the held `deadman` nodes, once for
+ * each receiver. A copy has the time of the health alert, so the copies of several members are one
+ * event. If no health alert comes, or the copy reaches nobody, the hold is refused.
+ */
+
+import { type EventState, eventOf, type RaisedEvent } from "#alert/events/event.ts";
+import { healthEvent } from "#alert/events/health-alerts.ts";
+import { HELD_TASK_TAG, isHealthCopy, NOTIFIED_TAG } from "#alert/events/health-copies.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topics/topic-table.ts";
+import type { Reach } from "#delivery/ports.ts";
+import { withTeamLabel } from "#engine/alert-node/team-alerts.ts";
+import type { Deadman, DeadmanTopic, Hold } from "#engine/status/deadmen.ts";
+import type { Clock } from "#lib/clock.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
+
+export interface HeldDeadmenDeps {
+  readonly clock: Clock;
+  readonly troubleAfterMs: number;
+  held(): readonly Deadman[];
+  /** The topics that have a critical alert. */
+  criticalTopics(): readonly string[];
+  reach(): Pick<Reach, "receivers">;
+  readonly alerts: {
+    event(topic: string, id: string): EventState | undefined;
+    events(topic: string, minLevel: typeof CRITICAL): readonly EventState[] | undefined;
+    publish(event: RaisedEvent, scope: "cluster" | "local"): void;
+  };
+}
+
+export class HeldDeadmen {
+  readonly #deps: HeldDeadmenDeps;
+  /** Since when no health alert has explained each hold, in monotonic ms. */
+  readonly #unexplainedMs = new WeakMap<Hold, number>();
+  /** The ID of the health alert that the receivers of each hold have got. */
+  readonly #announced = new WeakMap<Hold, string>();
+  /** The firing copies by topic and ID, including those that may not be in their topic yet. */
+  readonly #copies = new Map<string, RaisedEvent>();
+  #searchedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: HeldDeadmenDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it every few seconds. */
+  update(): void {
+    const { clock, held, troubleAfterMs } = this.#deps;
+    const nowMs = clock.monoMs();
+    const unannounced = new Map<EventState, Deadman[]>();
+    for (const deadman of held()) {
+      const { hold } = deadman;
+      if (hold === undefined) continue;
+      const cause = this.#causeOf(deadman, hold);
+      if (cause === undefined) {
+        this.#announced.delete(hold);
+        const sinceMs = this.#unexplainedMs.getOrInsert(hold, nowMs);
+        if (nowMs - sinceMs > 2 * troubleAfterMs + MINUTE_MS) hold.isRefused = true;
+      } else {
+        this.#unexplainedMs.delete(hold);
+        if (this.#announced.get(hold) !== cause.id)
+          unannounced.getOrInsert(cause, []).push(deadman);
+      }
+    }
+    if (unannounced.size > 0 || nowMs - this.#searchedMs >= MINUTE_MS) this.#findCopies(nowMs);
+    this.#resolveCopies();
+    for (const [cause, deadmen] of unannounced) this.#announce(cause, deadmen);
+  }
+
+  /** The source is down or busy, or only the rule's own query fails. */
+  #causeOf({ task }: Deadman, { source }: Hold): EventState | undefined {
+    return [`input:${source}`, `task:${task.id}`, `input:${source}:busy`]
+      .map((id) => this.#deps.alerts.event(HEALTH_TOPIC, id))
+      .find((state) => state !== undefined && state.level !== OK);
+  }
+
+  /** Finds the copies of other members, and those from before a restart. */
+  #findCopies(nowMs: number): void {
+    const { alerts, criticalTopics } = this.#deps;
+    this.#searchedMs = nowMs;
+    for (const topic of criticalTopics()) {
+      for (const state of alerts.events(topic, CRITICAL) ?? [])
+        if (isHealthCopy(state.tags)) this.#copies.set(keyOf(topic, state), eventOf(topic, state));
+    }
+  }
+
+  #resolveCopies(): void {
+    const { alerts } = this.#deps;
+    for (const [key, copy] of this.#copies) {
+      const cause = alerts.event(HEALTH_TOPIC, copy.id);
+      // A member may still have the recovery of an earlier outage.
+      if (cause?.level !== OK || !isLater(cause.time, copy.time)) continue;
+      this.#copies.delete(key);
+      if (alerts.event(copy.topic, copy.id)?.level !== CRITICAL) continue;
+      this.#publish({
+        ...healthEvent({ ...cause, tags: copy.tags }, cause.details),
+        topic: copy.topic,
+      });
+    }
+  }
+
+  #announce(cause: EventState, deadmen: readonly Deadman[]): void {
+    const reach = this.#deps.reach();
+    const copies = [...this.#copies.values()].filter(({ id }) => id === cause.id);
+    const notified = new Set(
+      [eventOf(HEALTH_TOPIC, cause), ...copies].flatMap((one) => reach.receivers(one).notified),
+    );
+    // All members choose the same topics.
+    for (const deadman of deadmen.toSorted((a, b) => (a.task.id < b.task.id ? -1 : 1))) {
+      let [hasHandlers, isMatched] = [false, false];
+      for (const topic of deadman.topics) {
+        const copy = copyOf(cause, deadman, topic);
+        const found = reach.receivers(copy);
+        hasHandlers ||= found.hasHandlers;
+        isMatched ||= found.notified.length + found.muted.length > 0;
+        const wanted = [...found.notified, ...found.muted];
+        const skipped = wanted.filter((receiver) => notified.has(receiver));
+        if (skipped.length === wanted.length || this.#copies.has(keyOf(copy.topic, copy))) continue;
+        const tags = {
+          ...copy.tags,
+          ...(skipped.length > 0 && { [NOTIFIED_TAG]: skipped.join() }),
+        };
+        this.#copies.set(keyOf(copy.topic, copy), { ...copy, tags });
+        this.#publish({ ...copy, tags });
+        for (const receiver of found.notified) notified.add(receiver);
+      }
+      if (deadman.hold === undefined) continue;
+      deadman.hold.isRefused = hasHandlers && !isMatched;
+      this.#announced.set(deadman.hold, cause.id);
+    }
+  }
+
+  #publish(event: RaisedEvent): void {
+    this.#deps.alerts.publish(event, isInlineTopicId(event.topic) ? "local" : "cluster");
+  }
+}
+
+function keyOf(topic: string, { id }: Pick<EventState, "id">): string {
+  return `${topic}\n${id}`;
+}
+
+/** It has the labels of the rule, so that it takes the rule's routes. */
+function copyOf(cause: EventState, { task }: Deadman, topic: DeadmanTopic): RaisedEvent {
+  const { details, id, message, time } = cause;
+  const tags = withTeamLabel({ alertname: task.id, [HELD_TASK_TAG]: task.id }, task.team);
+  const own = { id, message, time, tags, level: CRITICAL, duration: 0 } as const;
+  return { ...healthEvent(own, details), ...topic };
+}

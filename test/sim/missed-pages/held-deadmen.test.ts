@@ -1,0 +1,59 @@
+/** Who hears of a database's outage while the `deadman` alerts of its rules are held. */
+
+import { afterEach, expect, test } from "bun:test";
+import { repeats } from "#test/support/tier.ts";
+import { Chain } from "./chain.ts";
+
+const realFetch = globalThis.fetch;
+afterEach(() => {
+  globalThis.fetch = realFetch;
+});
+
+const SCRIPT = `batch|querySQL('''SELECT host, max(v) AS value FROM cpu WHERE dc = 'eu' AND t >= $start GROUP BY host''')
+  .period(1m).every(20s).tags('host')|deadman(0.0, 1m).stateChangesOnly()`;
+
+/** Health alerts go to the chat, and `route` takes the alerts of two rules. */
+function duringOutage(members: number, route: string): Chain {
+  const chain = new Chain({ kind: "posted", members, seed: 1, hasHealthRoute: true });
+  globalThis.fetch = (url, init) => chain.respond(url, init);
+  chain.start();
+  chain.route(route);
+  for (const id of ["one", "two"]) {
+    const task = { id, script: SCRIPT, templateId: "", vars: {}, status: "enabled", cluster: true };
+    chain.call(({ tasks }) => tasks.tasks.create({ ...task, dbrps: [{ db: "db", rp: "rp" }] }));
+  }
+  chain.run(4);
+  chain.fleet.server = "down";
+  chain.run(7);
+  return chain;
+}
+
+const about = (chain: Chain, text: string) =>
+  chain.story
+    .filter((line) => line.includes(text))
+    .map((line) => line.split(/:? /, 3).slice(1).join(" "));
+
+test.each(repeats([1, 3]))("the pager of two held rules gets one alert (%i members)", (members) => {
+  const chain = duringOutage(members, "receiver: pager");
+  expect(about(chain, "cannot be queried")).toEqual(["firing kapacitor-input", "firing one"]);
+  chain.restart(0, false, 5_000);
+  chain.run(2);
+  chain.fleet.server = "up";
+  chain.run(8);
+  expect(about(chain, "cannot be queried").slice(2)).toEqual([
+    "resolved kapacitor-input",
+    "resolved one",
+  ]);
+  expect(about(chain, "is dead")).toEqual([]);
+});
+
+test("a receiver that gets the health alert gets no copy", () => {
+  const chain = duringOutage(1, "receiver: chat");
+  expect(about(chain, "cannot be queried")).toEqual(["firing kapacitor-input"]);
+  expect(about(chain, "is dead")).toEqual([]);
+});
+
+test("a deadman fires if its route takes only the alerts of hosts", () => {
+  const chain = duringOutage(1, `receiver: pager, matchers: ['host =~ ".+"']`);
+  expect(about(chain, "is dead")).toContain("firing one");
+});
