@@ -93,6 +93,11 @@ export async function rememberApplied(
   }
 }
 
+/** True if the last apply that concerned the definition had a file for it. */
+export function wasApplied(definition: Definition, { records }: DefinitionServices): boolean {
+  return records.of(appliedRecords).get(keyOf(idOf(definition)))?.file !== undefined;
+}
+
 /** Call it for files that were applied, also if they changed nothing. Never rejects. */
 export function rememberListedMethods(
   applied: readonly DesiredDefinition[],

@@ -16,15 +16,23 @@ interface EndedSilence {
 export function endedSilences(rows: readonly JsonRecord[], nowMs: number): readonly EndedSilence[] {
   return rows
     .filter(({ status }) => status === "expired")
-    .flatMap(({ status: _, former = [], ...row }) =>
-      [former].flat().flatMap((version) => {
-        const definition = silence.actual({ ...row, ...record(version) }, nowMs);
-        const isEndedByApply = row["ended-by-apply"] === true;
-        return definition ? { definition, endedAt: text(row, "ends"), isEndedByApply } : [];
-      }),
+    .flatMap((row) =>
+      formerVersions(row, nowMs).map((definition) => ({
+        definition,
+        endedAt: text(row, "ends"),
+        isEndedByApply: row["ended-by-apply"] === true,
+      })),
     )
     .sort((a, b) => Date.parse(a.endedAt) - Date.parse(b.endedAt))
     .reverse();
+}
+
+/** The definitions that a silence had before it was edited or ended, unless they have expired. */
+export function formerVersions(
+  { status: _, former = [], ...row }: JsonRecord,
+  nowMs: number,
+): readonly Definition[] {
+  return [former].flat().flatMap((one) => silence.actual({ ...row, ...record(one) }, nowMs) ?? []);
 }
 
 /** Leaves out the files that would bring an ended silence back, with a note for each. */

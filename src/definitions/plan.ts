@@ -31,14 +31,11 @@ export interface PlanOptions extends Omit<Defaults, "templates"> {
   isPruned(definition: Definition): boolean;
 }
 
-/** The options that a request states. */
-export function planOptionsOf({
-  prune = [],
-  author = "",
-  cluster = false,
-  team,
-  delete: deleted = [],
-}: DesiredState): PlanOptions {
+/** The options that a request states. `isFromFile` protects the silences that people have added. */
+export function planOptionsOf(
+  { prune = [], author = "", cluster = false, team, delete: deleted = [] }: DesiredState,
+  isFromFile: (silence: Definition) => boolean,
+): PlanOptions {
   const named = new Set(deleted);
   return {
     team,
@@ -46,7 +43,7 @@ export function planOptionsOf({
     isShared: cluster,
     isPruned: (one) =>
       one.team === team &&
-      (prune.includes(one.kind) ||
+      ((prune.includes(one.kind) && (one.kind !== "silence" || isFromFile(one))) ||
         (prune.includes("rule") && ruleFileOf(one) !== "") ||
         named.has(`${one.kind} ${one.name}`)),
   };

@@ -22,11 +22,11 @@ function webFlag(text) {
   return `--web.config.file=${path}`;
 }
 
-test("without flags, only port 9093 is reachable, and alerts expire at endsAt", () => {
+test("without flags, only port 9093 is reachable, and the alerts of a dead Prometheus are held", () => {
   expect(configOf([])).toMatchObject({
     http: { "bind-address": ":9093", "anonymous-access": "alerts" },
     rpc: { "bind-address": "127.0.0.1:0" },
-    alert: { "hold-posted-alerts": 0 },
+    alert: { "hold-posted-alerts": 24 * 3_600e9 },
   });
 });
 

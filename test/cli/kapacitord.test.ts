@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { runKapacitord } from "#cli/kapacitord.ts";
 import {
   environmentToRestartWith,
-  isService,
   namesInheritedFile,
   RUNTIME_ENVIRONMENT,
   removeRuntimeVariables,
@@ -65,15 +64,6 @@ describe("runtime options", () => {
   const [name = ""] = Object.keys(RUNTIME_ENVIRONMENT);
 
   test.each([
-    ["by hand", {}, 4711, 4000, false],
-    ["by systemd", { INVOCATION_ID: "1" }, 4711, 4000, true],
-    ["by another init", {}, 4711, 1, true],
-    ["in a container", {}, 1, 0, true],
-  ])("started %s", (_how, env, pid, ppid, service) =>
-    expect(isService({ env, pid, ppid })).toBe(service),
-  );
-
-  test.each([
     [["-config", "/dev/fd/63"], {}, true],
     [["-config=/proc/self/fd/3"], {}, true],
     [[], { KAPACITOR_CONFIG_PATH: "/dev/fd/11" }, true],
@@ -82,7 +72,7 @@ describe("runtime options", () => {
     expect(namesInheritedFile({ argv, env })).toBe(expected),
   );
 
-  test("a service that lacks them gets one notice", () => {
+  test("a daemon that lacks them restarts once", () => {
     const whole = environmentToRestartWith(bare);
     expect(whole).toEqual({ ...bare, ...RUNTIME_ENVIRONMENT });
     expect(environmentToRestartWith(whole ?? {})).toBeUndefined();

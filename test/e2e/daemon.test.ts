@@ -1,7 +1,15 @@
 /** The compiled daemon as an operator meets it: start, signals, bad configuration, kill -9. */
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RUNTIME_ENVIRONMENT } from "#cli/process/runtime-environment.ts";
@@ -114,19 +122,29 @@ describe("the daemon", () => {
     });
   });
 
-  test("gives itself what its runtime reads at the start when it is a service", async () => {
+  test("sets the variables of its runtime when it is started from a shell, and keeps its name", async () => {
     const path = directory();
     const member = await open(path);
     await member.kill("SIGTERM");
     const names = Object.keys(RUNTIME_ENVIRONMENT);
     const without = names.flatMap((name) => ["-u", name]);
-    member.launch = ["env", ...without, "INVOCATION_ID=1"];
-    await member.start();
-    const variables = readFileSync(`/proc/${member.pid}/environ`, "utf8").split("\0");
+    const link = join(path, "kapacitord");
+    symlinkSync(BINARY, link);
+    const daemon = Bun.spawn(["env", ...without, link, "-config", member.configPath], {
+      stdio: ["ignore", "ignore", "ignore"],
+    });
+    undo.push(() => daemon.kill("SIGKILL"));
+    await until("the API answers", async () => {
+      const response = await fetch(`${member.url}/kapacitor/v1/ping`).catch(() => undefined);
+      return response?.status === 204;
+    });
+    expect(readFileSync(`/proc/${daemon.pid}/comm`, "utf8")).toBe("kapacitord\n");
+    const variables = readFileSync(`/proc/${daemon.pid}/environ`, "utf8").split("\0");
     for (const [name, value] of Object.entries(RUNTIME_ENVIRONMENT)) {
       expect(variables).toContain(`${name}=${value}`);
     }
-    expect(await member.kill("SIGTERM")).toBe(0);
+    daemon.kill("SIGTERM");
+    expect(await daemon.exited).toBe(0);
   });
 
   test("notifies the service manager that it is ready, alive, and stopping", async () => {

@@ -15,7 +15,9 @@ test.each<[string, OtherSubscribers, "cluster" | "server" | undefined]>([
   ["", alone, "cluster"],
   ["", among, "server"],
   ["", { ...among, isShared: true }, "cluster"],
-  ["cluster", among, "cluster"],
+  ["cluster", alone, "cluster"],
+  ["cluster", among, "server"],
+  ["cluster", { ...among, isShared: true }, "cluster"],
   ["server", alone, "server"],
 ])("subscription-mode %p among %o: %p", (mode, company, expected) => {
   const section = { name: "default", "subscription-mode": mode };

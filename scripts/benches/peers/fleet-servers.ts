@@ -25,7 +25,6 @@ export function startUpstream(stack: AsyncDisposableStack): Promise<Server> {
 /** The release runs as a service, so that it applies its own runtime settings. */
 export async function startRelease(binary: string, stack: AsyncDisposableStack): Promise<Server> {
   return start(benchProcess("release", binary, stack), ["kapacitord"], {
-    INVOCATION_ID: "bench",
     KAPACITOR_CLUSTER_BIND_ADDRESS: await freeAddress(),
     KAPACITOR_RPC_BIND_ADDRESS: await freeAddress(),
   });

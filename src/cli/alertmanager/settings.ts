@@ -61,7 +61,6 @@ export function settingsOf(name: ProgramName, flags: Flags, environment: Environ
     },
     tls: web.tls ?? {},
     alert: {
-      "hold-posted-alerts": "0s",
       "subject-style": "alertmanager",
       "route-topics": ["*"],
       // Anonymous clients cannot define receivers, so the file may name secrets anywhere.

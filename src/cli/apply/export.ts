@@ -94,11 +94,7 @@ export async function exportTo(
           : `kept ${path}: it has changes that were never applied`,
       ),
       ...[...teams].sort().map((name) => `skipped team ${name}: export it with -team ${name}`),
-      ...(plan.skipped === 0
-        ? []
-        : [
-            `skipped ${counted(plan.skipped, "ad hoc silence")}; apply -prune ends such silences if the directory has a silences folder`,
-          ]),
+      ...(plan.skipped === 0 ? [] : [`skipped ${counted(plan.skipped, "ad hoc silence")}`]),
       `${counted(plan.count, "definition")}, ${counted(written.length, "file")} written`,
     ],
   );

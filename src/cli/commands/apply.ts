@@ -10,7 +10,7 @@ import { UsageError } from "../errors.ts";
 const ARGS = {
   directory: positional("DIRECTORY", "directory"),
   prune: boolean(
-    "Also delete definitions that have no file. A kind of definition is pruned only if its folder exists. On a terminal, the command asks for confirmation.",
+    "Also delete definitions that have no file. A kind of definition is pruned only if its folder exists, and a silence only if it came from a file. On a terminal, the command asks for confirmation.",
   ),
   cluster: boolean("Create new tasks as cluster tasks, unless their file has cluster: false."),
   ...TEAM_ARGS,

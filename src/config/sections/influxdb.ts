@@ -36,7 +36,7 @@ const fields = {
   "subscription-mode": text("", {
     oneOf: ["cluster", "server"],
     shownUnset: "cluster",
-    doc: "With `server`, every member receives all points. With `cluster`, each point goes to one member. Default: `server` in a cluster.",
+    doc: "With `server`, each member has its own subscription. The same applies with `cluster`, except that members behind one address share a subscription.",
   }),
   "kapacitor-hostname": text("", {
     doc: "Hostname that InfluxDB sends subscription data to. Default: the host of `advertise-address` in [http], or the global `hostname`.",

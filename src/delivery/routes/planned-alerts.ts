@@ -107,7 +107,7 @@ export function alertsOf(
       state,
       isNews,
       mutedBy,
-      isPostponed: isPostponed(context, mutedBy, flags),
+      isPostponed: isPostponed(mutedBy, flags),
     });
   }
   return planned;
@@ -136,13 +136,8 @@ function isOutdated(alert: GroupedAlert, { level }: EventState, group: AlertGrou
 }
 
 /** Rule "Finish": a receiver that shows a muted alert gets its recovery once the muting ends. */
-function isPostponed(
-  { routing }: DeliveryContext,
-  mutedBy: Explanation | undefined,
-  flags: number,
-): boolean {
-  if (mutedBy === undefined || mutedBy === NO_RECOVERIES) return false;
-  return isOpen(flags) && !routing.options?.dropsMutedRecoveries;
+function isPostponed(mutedBy: Explanation | undefined, flags: number): boolean {
+  return mutedBy !== undefined && mutedBy !== NO_RECOVERIES && isOpen(flags);
 }
 
 function isSilent({ level, noRecoveries }: EventState): boolean {

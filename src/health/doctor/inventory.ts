@@ -51,11 +51,6 @@ export const Inventory = Type.Object({
   silent: Type.Optional(Names),
   /** Set if the member was removed from its cluster and sends no alerts. */
   aside: Marker,
-  /**
-   * InfluxDB servers whose single subscription several members compete for. Absent if there are
-   * none.
-   */
-  contested: Type.Optional(Names),
   /** Sources on which the member is lagging. Absent if there are none. */
   behind: Type.Optional(Names),
   /** Set if all handlers of the health topic notify the same receiver. */
@@ -181,17 +176,6 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             advice: "set it on all members; Twilio has to reach /ack/ at the public address",
           },
     ),
-    ...members.flatMap(({ name, inventory: { contested = [] } }) =>
-      contested.length === 0
-        ? []
-        : {
-            from: name,
-            to: name,
-            check: "subscriptions",
-            problem: `subscription-mode = "cluster" for ${few(contested)}: only one member receives the points, and none while it is down`,
-            advice: CONTESTED_HINT,
-          },
-    ),
     ...members.flatMap(({ name, inventory: { behind = [] } }) =>
       behind.length === 0
         ? []
@@ -228,8 +212,6 @@ const OPEN_HINT =
   "set [http] auth-enabled = true and add users, even if a proxy exposes only /ack/";
 const BEHIND_HINT =
   "add members with the same group, up to the number of partitions, or end a producer's open transaction; kapacitor_kafka_lag at /metrics shows the lag";
-const CONTESTED_HINT =
-  "remove the key from [[influxdb]] on all members and send SIGHUP, so that each member has its own subscription";
 const SILENT_HINT =
   "have Telegraf write to this member, too, or use batch tasks; disable-subscriptions = true removes this finding";
 const TASK_HINT =

@@ -2,8 +2,7 @@
  * Chooses whether subscriptions are named after the cluster ID or this member's ID.
  *
  * A subscription named after the cluster is shared, so only one address receives its points.
- * Members of a multi-member cluster therefore use their own names, unless they share a data address
- * or `subscription-mode` is `cluster`.
+ * Members of a multi-member cluster therefore use their own names, unless they share a data address.
  */
 
 import type { InfluxdbSection } from "#clients/influx/section-client.ts";
@@ -55,9 +54,9 @@ export function subscriptionNames(
   };
 }
 
-/** `configured` is empty if `subscription-mode` is not set. */
+/** `cluster` counts as unset, because InfluxData's sample file has it and it would feed one member. */
 function modeOf(configured: string, hasOthers: boolean, isShared: boolean): SubscriptionMode {
-  if (configured === "cluster" || configured === "server") return configured;
+  if (configured === "server") return configured;
   return !hasOthers || isShared ? "cluster" : "server";
 }
 

@@ -81,10 +81,6 @@ export interface OtherMember {
   readonly dataAddresses: readonly string[];
 }
 
-const CONTESTED =
-  'subscription-mode = "cluster": the members have one subscription, so only one of them gets each point, and none when it is ' +
-  "gone; take the key out, and each member has its own";
-
 /** A link and its scheduling state. */
 interface ManagedLink {
   readonly link: SubscriptionLink;
@@ -101,8 +97,6 @@ interface ManagedLink {
   readonly departed: Map<string, readonly string[]>;
   /** The subscription name that the last pass aimed for. */
   named: string;
-  /** True if the warning about a contested subscription has been logged. */
-  isWarned: boolean;
 }
 
 export class Subscriptions {
@@ -242,16 +236,6 @@ export class Subscriptions {
   }
 
   /**
-   * The InfluxDBs where `subscription-mode = "cluster"` makes members at different addresses
-   * compete for one subscription.
-   */
-  get contested(): readonly string[] {
-    return this.#links
-      .filter(({ link: { section } }) => this.#isContested(section))
-      .map(({ link }) => link.section.name);
-  }
-
-  /**
    * The likely reason why no points of a retention policy arrive, or `undefined` without an InfluxDB.
    * `isOwn` is true if this member has a subscription that it shares with no other.
    */
@@ -306,7 +290,7 @@ export class Subscriptions {
     const link = new SubscriptionLink(section, options);
     const stop = new AbortController();
     const life = { cancelTick: () => {}, turn: Promise.resolve(), pending: 0 };
-    return [{ link, stop, ...life, departed: new Map(), named: "", isWarned: false }];
+    return [{ link, stop, ...life, departed: new Map(), named: "" }];
   }
 
   #tick(managed: ManagedLink): void {
@@ -334,7 +318,6 @@ export class Subscriptions {
       if (this.#closed || stop.signal.aborted) return;
       this.#noteClusterId();
       managed.named = this.#namedNow(link);
-      this.#warnContested(managed);
       const names = this.#namesOf(link);
       await this.#withTimeout(stop.signal, async (signal) => {
         if (this.#options.takesPoints?.() === false) await link.unlink(names, signal);
@@ -424,21 +407,6 @@ export class Subscriptions {
     this.#abandoned = [this.#linkedClusterId, ...this.#abandoned].filter((id) => id !== now);
     this.#abandoned.length = Math.min(this.#abandoned.length, ABANDONED_MAX);
     this.#linkedClusterId = now;
-  }
-
-  #isContested(section: InfluxdbSection): boolean {
-    if (section["subscription-mode"] !== "cluster") return false;
-    const address = addressOf(dataAddress(section, this.#options));
-    return this.#others().some(({ dataAddresses }) => !dataAddresses.includes(address));
-  }
-
-  #warnContested(managed: ManagedLink): void {
-    const { section } = managed.link;
-    const isContested = this.#isContested(section);
-    if (isContested && !managed.isWarned) {
-      this.#options.log.warn(CONTESTED, { influxdb: section.name });
-    }
-    managed.isWarned = isContested;
   }
 
   #others(): readonly OtherMember[] {

@@ -63,7 +63,7 @@ test.each(["extended and ended", "shortened"])(
   },
 );
 
-test("a declared silence whose matchers were edited returns with -prune", async () => {
+test("a declared silence whose matchers were edited returns with -prune, beside the new silence", async () => {
   await using world = await exported();
   const [{ id, matchers, starts, ends }] = unexpired(world);
   const edited = [{ ...matchers[0], value: "web" }];
@@ -76,7 +76,26 @@ test("a declared silence whose matchers were edited returns with -prune", async 
   });
   world.services.clock.advance(1_000);
   await world.run("apply DIR -prune");
-  expect(comments(world)).toEqual(["work"]);
+  expect(comments(world).sort()).toEqual(["", "work"]);
+});
+
+test("-prune ends a silence of a deleted file although it was extended", async () => {
+  await using world = DefinitionWorld.lone();
+  world.write({ "silences/a.yaml": fileOf("a"), "people/ben.yaml": "zone: UTC\n" });
+  await world.run("apply DIR");
+  const [{ id, matchers, starts, ends }] = unexpired(world);
+  const later = { ms: ends.ms + 1_000, ns: 0 };
+  await world.services.silences.replace(id, {
+    matchers,
+    starts,
+    ends: later,
+    author: "b",
+    comment: "",
+  });
+  world.remove("silences/a.yaml");
+  world.services.clock.advance(1_000);
+  await world.run("apply DIR -prune -yes");
+  expect(comments(world)).toEqual([]);
 });
 
 test("of two silences with the same matchers and end, only the cancelled one stays ended", async () => {

@@ -27,9 +27,7 @@ function silencedHosts(world, directory) {
 
 test("only the silences that apply has created are exported, and all without the flag", async () => {
   await using world = await site();
-  expect((await world.run(`${SKIP} DIR/some`)).out).toContain(
-    "skipped 1 ad hoc silence; apply -prune ends such silences if the directory has a silences folder\n",
-  );
+  expect((await world.run(`${SKIP} DIR/some`)).out).toContain("skipped 1 ad hoc silence\n");
   await world.run("export DIR/all");
   expect(silencedHosts(world, "some")).toEqual(["planned"]);
   expect(silencedHosts(world, "all")).toEqual(["adhoc", "planned"]);
@@ -45,4 +43,15 @@ test("an ad hoc silence that already has a file is not reported as missing", asy
   await using world = await site();
   await world.run("export DIR/out");
   expect((await world.run(`${SKIP} DIR/out`)).out).toBe("2 definitions, 0 files written\n");
+});
+
+test("apply -prune ends a silence whose file was deleted, and keeps one that was added after the export", async () => {
+  await using world = await site();
+  await world.run("export DIR/in");
+  await world.run("silence add host=colleague -for 2h");
+  world.remove("in/silences/move.yaml");
+  world.services.clock.advance(1_000);
+  expect((await world.run("apply DIR/in -prune -yes")).code).toBe(0);
+  await world.run("export DIR/out");
+  expect(silencedHosts(world, "out")).toEqual(["adhoc", "colleague"]);
 });

@@ -10,7 +10,7 @@ const GROUP = { key: "g", route: { groupWaitMs: 0, muteIntervals: [], activeInte
  * Plans one alert, which has changed at 150 ms. The last message left at 100 ms, which is also the
  * time of the last flush.
  */
-function plan({ flags, grouped, isAlone = true, options, silence, inhibitor, ...state }) {
+function plan({ flags, grouped, isAlone = true, silence, inhibitor, ...state }) {
   const latest = { id: "a", level: CRITICAL, time: { ms: 150 }, ...state };
   const context = {
     clock: { now: () => ({ ms: 200 }) },
@@ -18,7 +18,7 @@ function plan({ flags, grouped, isAlone = true, options, silence, inhibitor, ...
     topics: { event: () => latest },
     silences: { covering: (alert) => (silence?.(alert) ? "s" : undefined) },
     inhibition: { inhibits: ({ category, tags }) => category === "disk" && tags.host === "a" },
-    routing: { inhibitorOf: () => inhibitor, options },
+    routing: { inhibitorOf: () => inhibitor },
   };
   const isFiring = latest.level !== OK;
   const alert = { topic: "t", id: "a", hash: 1, isFiring, changedMs: 150, ...grouped };
@@ -116,12 +116,6 @@ test.each([
   [
     "it is silenced and was never sent",
     { silence: () => true, flags: undefined },
-    "silence",
-    false,
-  ],
-  [
-    "muted recoveries are dropped",
-    { silence: () => true, options: { dropsMutedRecoveries: true } },
     "silence",
     false,
   ],

@@ -150,27 +150,24 @@ describe.skipIf(missing !== undefined)(
       expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("no problems");
     });
 
-    test("where the file says cluster it stays so, and log and check-up say what that means", async () => {
+    test("with the sample's subscription-mode, every member receives every point", async () => {
       const influx = await openInfluxd();
       const directory = openDirectory();
       await influx.query(`CREATE DATABASE ${DB}`);
-      const said = { influx: 'subscription-mode = "cluster"' };
-      const first = await openMember(directory, "127.0.0.1", influx.url, said);
-      const second = await openMember(directory, "127.0.0.2", influx.url, said);
-      expect(first.logTail(200)).not.toContain("subscription-mode");
+      const sample = { influx: 'subscription-mode = "cluster"' };
+      const first = await openMember(directory, "127.0.0.1", influx.url, sample);
+      const second = await openMember(directory, "127.0.0.2", influx.url, sample);
       mustRun("kapacitorctl", "member", "add", "-url", first.url, second.rpcAddress);
-      await first.logged("only one of them gets each point");
-      const { id } = await clusterOf(first);
-      // Each points it to itself, so it may just be missing.
-      await until("the common subscription", async () => {
+      const ids = await Promise.all([first, second].map(clusterOf));
+      const each = ids.map((one) => `kapacitor-${one["local-member-id"]}`).sort();
+      await until("a subscription for each", async () => {
         const names = (await subscriptions(influx)).map((row) => row.split(" ")[1]);
-        return Bun.deepEquals(names, [`kapacitor-${id}`]) || names;
+        return Bun.deepEquals(names, each) || names;
       });
-      expect(await modeOf(first)).toBe("cluster");
-      const { stdout } = cli("kapacitorctl", "doctor", "-url", first.url);
-      expect(stdout).toContain(
-        'subscription-mode = "cluster" for default: only one member receives the points',
-      );
+      await influx.write(DB, "cpu v=1 1600000000000");
+      for (const member of [first, second])
+        await until("the point", async () => (await received(member, DB)) === 1);
+      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("no problems");
     });
   },
 );
