@@ -64,9 +64,10 @@ type Locations = Pick<ClusterOptions, "influxUrl" | "lab" | "launch" | "rpc">;
 /** A member in its own network namespace uses the default ports. */
 const USUAL_PORTS = [9090, 9091, 9092] as const;
 
-/** Returns `[alert]` settings that give each topic two owners. */
+/** Returns `[alert]` settings that give each topic two owners, and run each cluster task twice. */
 export function sharing(delayMs = LONG_DELAY_MS): string {
   return `redundancy = 2
+  task-redundancy = 2
   delay-per-member = "${delayMs}ms"
   full-sync-interval = "2s"`;
 }
@@ -201,6 +202,7 @@ export class TestCluster {
     return [...this.members].sort((a, b) => (score(topic, a.id) > score(topic, b.id) ? -1 : 1));
   }
 
+  /** Defines a local task on each of these members. */
   async defineTask(
     topic: string,
     members: readonly ClusterMember[] = this.members,
@@ -213,6 +215,7 @@ export class TestCluster {
         type: "stream",
         script: task(topic, hasState),
         status: "enabled",
+        cluster: false,
       };
       const answer = await fetch(`${process.url}/kapacitor/v1/tasks`, {
         method: "POST",

@@ -4,7 +4,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { type Endpoints, flag, query } from "./endpoint.ts";
 import { Readiness } from "./readiness.ts";
 import { boolean, duration, integer, number, oneOf, string } from "./scalars.ts";
-import { list, named, nullable, object, optional } from "./schema.ts";
+import { list, named, nullable, object, optional, options } from "./schema.ts";
 import { TaskStatus } from "./tasks.ts";
 
 const member = { id: string(), "api-address": string() };
@@ -156,6 +156,14 @@ export const MemberTasks = named("MemberTasks", {
 });
 export type MemberTasks = Static<typeof MemberTasks>;
 
+export const LocalDefinitions = named("LocalDefinitions", {
+  "api-address": string(),
+  answered,
+  tasks: list(options("The task's `id`, `template-id`, `script`, `dbrps`, `vars` and `status`.")),
+  templates: list(object({ id: string(), script: string() })),
+});
+export type LocalDefinitions = Static<typeof LocalDefinitions>;
+
 export const endpoints = {
   "GET /cluster": {
     id: "getCluster",
@@ -184,7 +192,11 @@ export const endpoints = {
     access: "api",
     summary: "Removes a member from the cluster, whether or not it is running.",
     pattern: "/cluster/members/*",
+    query: query({
+      force: flag("Removes the member even if no other member would run one of its tasks."),
+    }),
     errors: [400, 500],
+    statuses: { 409: "The member runs the last copy of a task." },
   },
   "POST /cluster/key": {
     id: "encryptCluster",
@@ -243,5 +255,11 @@ export const endpoints = {
     response: object({ members: list(MemberTasks) }),
     errors: [400],
     cacheable: true,
+  },
+  "GET /cluster/definitions": {
+    id: "listLocalDefinitions",
+    access: "read",
+    summary: "Lists the local tasks and templates of each other member, for `kapacitor export`.",
+    response: object({ members: list(LocalDefinitions) }),
   },
 } satisfies Endpoints;

@@ -54,7 +54,12 @@ const task = {
     ),
   ),
   team: optional(string()),
-  members: optional(list(object({ id: string(), "api-address": string() }))),
+  members: optional(
+    list(
+      object({ id: string(), "api-address": string() }),
+      "The members that run a cluster task. A standalone server omits them.",
+    ),
+  ),
 };
 
 export const Task = named("Task", { ...identity, ...task });
@@ -81,7 +86,7 @@ export const TaskBody = named("TaskBody", {
   vars: maybe(GivenVars),
   cluster: maybe(
     boolean(
-      "If true, the task is defined for the whole cluster instead of only this member. The default is the `share-by-default` setting.",
+      "If true, the task is defined for the whole cluster instead of only this member. The default is the `share-by-default` setting, or false if another member has a local task with this ID.",
     ),
   ),
 });

@@ -159,14 +159,14 @@ export async function appliedVersions(
   isVisible: (definition: string) => boolean,
   services: DefinitionServices,
 ): Promise<AppliedVersions> {
-  const { clock, mergesExports, owners, records } = services;
+  const { clock, owners, records } = services;
   const current = await versionMap(await readCurrent(services, () => "all"), services);
   const { cluster, member } = owners.identity;
   const nowMs = clock.now().ms;
   return {
     cluster,
     member,
-    merge: mergesExports === true,
+    merge: true,
     existing: [...current.keys()],
     applied: records
       .of(appliedRecords)

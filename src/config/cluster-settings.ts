@@ -105,7 +105,9 @@ function redundancies({
   // Only owners follow an alert's level, which a partition must know when a sender moves to it.
   const ownsAll = cluster.partition !== "";
   const taskRedundancy = alert["task-redundancy"] || (ownsAll ? owners : 0);
-  return { redundancy: ownsAll ? 0 : owners, ...(taskRedundancy > 0 && { taskRedundancy }) };
+  const redundancy = ownsAll ? 0 : owners;
+  // 0 must be advertised to override `redundancy`, because members may get different points.
+  return { redundancy, ...(taskRedundancy + redundancy > 0 && { taskRedundancy }) };
 }
 
 function autoJoinOf(

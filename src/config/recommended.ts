@@ -14,24 +14,13 @@ const SINCE_1_4: Sections = {
   # Once there are routes, all alerts go through them instead of to global receivers, including health alerts.
   route-topics = ["*"]
 `,
-  cluster: `  # Tasks, templates and settings that are defined through the API apply to all members of a cluster.
-  share-by-default = true
-`,
-};
-
-const SINCE_1_6: Sections = {
-  alert: `  # apply fails when it skips the routes.
-  fail-skipped-routes = true
-  # export removes the files of deleted definitions, and fails when both a file and the server have changed.
-  merge-exports = true
-`,
 };
 
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.4", SINCE_1_4],
   ["1.5", {}],
-  ["1.6", SINCE_1_6],
+  ["1.6", {}],
   ["1.7", {}],
   ["1.8", {}],
   ["1.9", {}],

@@ -32,7 +32,7 @@ import { canConnect } from "./adapters/can-connect.ts";
 import { streamRules } from "./adapters/stream-rules.ts";
 import { clusterStatistics } from "./cluster/cluster-statistics.ts";
 import { type OpenCluster, openCluster } from "./cluster/open-cluster.ts";
-import { changeOwnSettings } from "./cluster/own-settings.ts";
+import { changeOwnSettings, whyIgnored } from "./cluster/own-settings.ts";
 import { logEndpointTemplates } from "./endpoint-templates.ts";
 import { openFeatures, startTasks } from "./features.ts";
 import type { Member } from "./member.ts";
@@ -117,6 +117,7 @@ export async function wire(
   const settingsChanges = new SettingsChanges({
     ...cluster,
     change: (change) => changeOwnSettings(base.overrides, sharedOverrides, change),
+    whyIgnored: (keys) => whyIgnored(base.overrides, sharedOverrides, keys),
   });
   settingsChanges.open();
   const listenersOpened = tasks.agreement.awaitListeners();

@@ -70,6 +70,8 @@ export interface Defaults {
   readonly author: string;
   /** Whether new tasks are cluster tasks. */
   readonly isShared: boolean;
+  /** New tasks that are local despite `isShared`, because they are local on other members. */
+  readonly localIds?: Pick<ReadonlySet<string>, "has"> | undefined;
   /** The scripts that the templates are going to have, by ID. */
   readonly templates: ReadonlyMap<string, string>;
 }

@@ -248,7 +248,7 @@ interface ConfigFeature {
   /** Present with `[cluster] share-by-default`. */
   readonly sharedOverrides?: Pick<SharedOverrides, "update" | "isReplicating"> | undefined;
   /** Forwards configuration overrides to the other members. */
-  readonly settingsChanges: Pick<SettingsChanges, "forwardToOthers">;
+  readonly settingsChanges: Pick<SettingsChanges, "forwardToOthers" | "unreached">;
   /** Does what SIGHUP does, and resolves to the errors in the files. */
   readonly reload: () => Promise<readonly string[]>;
   readonly serviceTests: readonly ServiceTest[];

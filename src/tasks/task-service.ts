@@ -384,13 +384,19 @@ export class TaskService {
       lastEnabled: change.status === "enabled" ? now : NEVER,
       ...notFromRule(script),
     });
-    if (change.cluster ?? this.#services.sharesByDefault)
+    if (change.cluster ?? (await this.#isSharedByDefault(id)))
       return this.#rows.save(undefined, task, { check, again: false });
     // Tasks that share a commit would otherwise all start at once, and delay incoming points.
     const slice = new TimeSlice(clock, START_SLICE_MS);
     await this.#services.store.commit([putTask(task)]);
     await slice.yieldIfDue();
     return { task, error: task.status === "enabled" ? await this.#start(task, check, result) : "" };
+  }
+
+  /** A task that other members have as a local task is defined member by member. */
+  async #isSharedByDefault(id: string): Promise<boolean> {
+    const { shared, sharesByDefault } = this.#services;
+    return sharesByDefault && (await shared.runners.takenIds([id])).size === 0;
   }
 
   async #rollBack(task: StoredTask, old: StoredTask): Promise<TaskEdit> {

@@ -19,7 +19,7 @@ import { ObservedEngine } from "#test/support/observed-engine.ts";
 import { configOf, wireMember } from "#test/support/wired-member.ts";
 
 const DEFAULTS = configOf();
-const SHARING = configOf("cluster = { share-by-default = true }");
+const LOCAL = configOf("cluster = { share-by-default = false }");
 
 export class ApplySite {
   readonly member;
@@ -52,7 +52,7 @@ export class ApplySite {
       rpc: member,
       membership: member,
       hostname: `host${n}`,
-      config: sharesByDefault ? SHARING : DEFAULTS,
+      config: sharesByDefault ? DEFAULTS : LOCAL,
       handlerKinds: [{ ...logKind, open: () => ({ send: async () => SENT }) }],
     });
     this.#features = features;

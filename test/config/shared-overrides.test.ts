@@ -7,7 +7,7 @@ import { loadConfig } from "#config/load.ts";
 import { actionOf } from "#config/overrides/override-action.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { SharedOverrides, sharedOverrideKind } from "#config/overrides/shared-overrides.ts";
-import { changeOwnSettings } from "#daemon/cluster/own-settings.ts";
+import { changeOwnSettings, whyIgnored } from "#daemon/cluster/own-settings.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog as log } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -62,6 +62,7 @@ class World {
     const changes = new SettingsChanges({
       ...base,
       change: (change) => changeOwnSettings(config, shared, change),
+      whyIgnored: (keys) => whyIgnored(config, shared, keys),
     });
     changes.open();
     /** Returns the members that `-everywhere` reports. */
@@ -75,7 +76,7 @@ class World {
             shared.isReplicating,
           );
       });
-      expect(outcome).toEqual({ kind: "done" });
+      expect(outcome).toMatchObject({ kind: "done" });
       return failed;
     };
     return { member, store, config, shared, update };

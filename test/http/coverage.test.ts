@@ -57,6 +57,8 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /cluster/owners/* 200", "a cluster's members to rank"],
   ["GET /cluster/tasks 200", "other members with tasks: resources/cluster-tasks.test.ts"],
   ["GET /cluster/tasks 400", "the same"],
+  ["GET /cluster/definitions 200", "the same"],
+  ["DELETE /cluster/members/* 409", "the same"],
   ["GET /backtests/:name 200", "a backtest that runs: replay/backtest/"],
   ["POST /people/:id/tests 429", "an hour's tests: resources/self-service.test.ts"],
   ["PATCH /people/:id 429", "a day's new addresses: resources/self-service.test.ts"],

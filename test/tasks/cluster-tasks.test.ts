@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { put, StorageError } from "#storage/store.ts";
+import { DEFINITIONS_PAGE_LENGTH } from "#tasks/cluster/limits.ts";
+import { definitionsOfOthers } from "#tasks/cluster/local-definitions.ts";
 import { parseTaskChange, templateChangeOf } from "#tasks/task-change.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { taskKind } from "#tasks/task-store.ts";
@@ -408,10 +410,18 @@ describe("templates of cluster tasks", () => {
     expect(cluster.where("a")).toHaveLength(2);
   });
 
-  test("cannot be renamed", async () => {
+  test("a renamed one keeps its tasks on every member", async () => {
     const cluster = await withTemplate();
-    const rename = cluster.at(1).templates.update("tm", template({ id: "other" }));
-    expect(rename).rejects.toThrow("template tm is used by cluster tasks and cannot be renamed");
+    await cluster.at(1).templates.update("tm", template({ id: "other" }));
+    await cluster.settle();
+    const next = `${script}|log()`;
+    await cluster.at(2).templates.update("other", template({ script: next }));
+    await cluster.settle();
+    for (const { templates, tasks } of cluster.all) {
+      expect(templates.get("tm")).toBeUndefined();
+      expect(tasks.get("a")).toMatchObject({ templateId: "other", script: next });
+    }
+    expect(cluster.where("a")).toHaveLength(2);
   });
 
   test("a removed member keeps one that a task of its own needs", async () => {
@@ -438,12 +448,56 @@ describe("interaction with local tasks", () => {
     expect(services.engine.calls).toEqual([]);
   });
 
+  test("on a standalone server, a file of the load directory replaces one", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "kapacitor-load-"));
+    try {
+      mkdirSync(join(folder, "tasks"));
+      writeFileSync(join(folder, "tasks", "a.tick"), `${good}|log()`);
+      const cluster = await TaskCluster.open(1);
+      const site = cluster.at(1);
+      await define(site);
+      const load = new LoadDirectory({ ...site.services, owners: fakeServices().owners }, folder);
+      expect((await load.run()).errors).toEqual([]);
+      await cluster.settle();
+      expect(site.engine.running.get("a")?.script).toBe(`${good}|log()`);
+      expect(site.tasks.get("a")?.cluster).toBeUndefined();
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  });
+
+  test("a new task is shared, unless another member has a local task with its ID", async () => {
+    const cluster = await TaskCluster.open(3, 2, true);
+    await define(cluster.at(1), { cluster: false });
+    await define(cluster.at(2), { cluster: undefined });
+    await define(cluster.at(2), { id: "b", cluster: undefined });
+    await cluster.settle();
+    expect(rows(cluster).map((row) => row && "cluster" in row)).toEqual([false, false, undefined]);
+    expect(rows(cluster, "b").map((row) => row && "cluster" in row)).toEqual([true, true, true]);
+  });
+
+  test("the local definitions of other members arrive whole, and a member that is down is named", async () => {
+    const cluster = await TaskCluster.open(3);
+    const long = `${good}${" ".repeat(DEFINITIONS_PAGE_LENGTH / 2)}`;
+    for (const id of ["x", "y", "z"])
+      await define(cluster.at(2), { id, script: long, cluster: false });
+    await define(cluster.at(2));
+    await cluster.kill(3);
+    const others = await definitionsOfOthers(cluster.at(1).runners);
+    expect(
+      others.map((one) => [one.address, one.hasAnswered, one.tasks.map(({ id }) => id)]),
+    ).toEqual([
+      ["host2:9092", true, ["x", "y", "z"]],
+      ["host3:9092", false, []],
+    ]);
+  });
+
   test("a file of the load directory does not define or delete one", async () => {
     const folder = mkdtempSync(join(tmpdir(), "kapacitor-load-"));
     try {
       mkdirSync(join(folder, "tasks"));
       writeFileSync(join(folder, "tasks", "a.tick"), good);
-      const cluster = await TaskCluster.open(1);
+      const cluster = await TaskCluster.open(2);
       const site = cluster.at(1);
       const load = new LoadDirectory({ ...site.services, owners: fakeServices().owners }, folder);
       await load.run();

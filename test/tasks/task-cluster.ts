@@ -20,7 +20,9 @@ import { configOf, wireMember } from "#test/support/wired-member.ts";
 export const GONE_MS = 10_000;
 export const RETURN_MS = RETURN_DELAYS * GONE_MS;
 
-const config = configOf(`alert = { delay-per-member = "${GONE_MS}ms", full-sync-interval = "1m" }`);
+const configWith = (sharesByDefault: boolean) =>
+  configOf(`alert = { delay-per-member = "${GONE_MS}ms", full-sync-interval = "1m" }
+cluster = { share-by-default = ${sharesByDefault} }`);
 
 export class TaskMemberSite {
   readonly member: FakeMember;
@@ -36,7 +38,12 @@ export class TaskMemberSite {
   readonly runners: TaskRunners;
   #services: HttpServices | undefined;
 
-  constructor(member: FakeMember, clock: VirtualClock, seed: number, store = new MemoryStore()) {
+  constructor(
+    member: FakeMember,
+    clock: VirtualClock,
+    seed: number,
+    { store = new MemoryStore(), sharesByDefault = false },
+  ) {
     this.member = member;
     this.store = store;
     this.features = wireMember({
@@ -47,7 +54,7 @@ export class TaskMemberSite {
       rpc: member,
       membership: member,
       hostname: `host${seed}`,
-      config,
+      config: configWith(sharesByDefault),
       handlerKinds: [],
     }).features;
     const { engine, placement, tasks } = this.features;
@@ -91,13 +98,19 @@ export class TaskCluster {
   readonly network = new FakeNetwork();
   readonly all: TaskMemberSite[] = [];
   readonly #redundancy: number;
+  readonly #sharesByDefault: boolean;
 
-  private constructor(redundancy: number) {
+  private constructor(redundancy: number, sharesByDefault: boolean) {
+    this.#sharesByDefault = sharesByDefault;
     this.#redundancy = redundancy;
   }
 
-  static async open(members: number, redundancy = 2): Promise<TaskCluster> {
-    const cluster = new TaskCluster(redundancy);
+  static async open(
+    members: number,
+    redundancy = 2,
+    sharesByDefault = false,
+  ): Promise<TaskCluster> {
+    const cluster = new TaskCluster(redundancy, sharesByDefault);
     for (let n = 1; n <= members; n++) cluster.all.push(cluster.make(n));
     if (members > 1) await cluster.join();
     for (const site of cluster.all) await site.open();
@@ -110,7 +123,10 @@ export class TaskCluster {
     const member = this.network.add(n);
     const numbers = this.all.map((_, i) => i + 1);
     if (store !== undefined) member.join("cluster", numbers, {}, this.#redundancy);
-    return new TaskMemberSite(member, this.clock, n, store);
+    return new TaskMemberSite(member, this.clock, n, {
+      store,
+      sharesByDefault: this.#sharesByDefault,
+    });
   }
 
   at(n: number): TaskMemberSite {

@@ -37,7 +37,6 @@ export class BenchCluster implements AsyncDisposable {
         `KAPACITOR_ALERT_REDUNDANCY=${REDUNDANCY}`,
         // A full sync would fall into a measurement by chance. `./scripts/bench traffic` counts it.
         "KAPACITOR_ALERT_FULL_SYNC_INTERVAL=24h",
-        "KAPACITOR_CLUSTER_SHARE_BY_DEFAULT=true",
       ];
       return stack.use(await BenchDaemon.start({ config, environment }));
     };

@@ -39,10 +39,7 @@ async function startCluster(
       `KAPACITOR_CLUSTER_PARTITION=p${partition}`,
       "KAPACITOR_CLUSTER_PARTITIONED_BY_0=host",
     ];
-    const environment = [
-      "KAPACITOR_CLUSTER_SHARE_BY_DEFAULT=true",
-      ...(layout.length > 1 ? declared : []),
-    ];
+    const environment = [...(layout.length > 1 ? declared : [])];
     const daemon = stack.use(await BenchDaemon.start({ environment }));
     await members[0]?.daemon.addMember(daemon);
     members.push({ daemon, partition });

@@ -146,12 +146,3 @@ function raisedBy(target: AlertTarget, old: AlertTarget, { alert, data }: Raised
 export function tagsOf({ tags, team }: AlertTarget, data: Labels): Labels {
   return withTeamLabel({ ...(team === undefined ? tags : withoutTeamLabel(tags)), ...data }, team);
 }
-
-/** Further names in a message are only counted. */
-const LISTED_NAMES_MAX = 5;
-
-export function formatNames(names: Iterable<string>, separator = ", "): string {
-  const all = [...new Set(names)];
-  const more = all.length - LISTED_NAMES_MAX;
-  return all.slice(0, LISTED_NAMES_MAX).join(separator) + (more > 0 ? ` and ${more} more` : "");
-}

@@ -7,18 +7,13 @@ import { InhibitionIndex, type InhibitRule } from "#alertmanager/inhibition.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { idOf } from "#definitions/definition.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
+import { formatNames } from "#lib/format-names.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { labelOf } from "#matchers/names.ts";
 import { operatorOf } from "#matchers/syntax.ts";
 import { coverageOf, silenceStatus } from "#silences/silence.ts";
 import type { DefinitionServices } from "../ports.ts";
-import {
-  type Comparison,
-  type Effect,
-  formatNames,
-  type Raised,
-  type Sample,
-} from "./comparison.ts";
+import type { Comparison, Effect, Raised, Sample } from "./comparison.ts";
 import { labelsMatching } from "./label-probes.ts";
 import type { Paging } from "./paging.ts";
 

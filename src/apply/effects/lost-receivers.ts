@@ -5,15 +5,9 @@ import { CRITICAL, levelName } from "#alert/level.ts";
 import { ruleOf } from "#alert/message/alert-view.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Route } from "#alertmanager/routes.ts";
+import { formatNames } from "#lib/format-names.ts";
 import { EFFECT_PROBES_MAX } from "../limits.ts";
-import {
-  type Comparison,
-  type Effect,
-  formatNames,
-  type Sample,
-  sampleOf,
-  tagsOf,
-} from "./comparison.ts";
+import { type Comparison, type Effect, type Sample, sampleOf, tagsOf } from "./comparison.ts";
 import { LabelProbes } from "./label-probes.ts";
 import {
   alertsOf,

@@ -174,7 +174,6 @@ function clusterOf(flags: Flags, environment: Environment): object {
     cluster: {
       "bind-address": gossip(bind),
       "advertise-address": gossip(own),
-      "share-by-default": true,
       join: (peers.length === 0 ? [own] : peers.map((peer) => addressOf("cluster.peer", peer))).map(
         gossip,
       ),

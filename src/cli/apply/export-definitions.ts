@@ -33,8 +33,6 @@ export interface Pair extends Omit<Sides, "isNamed"> {
   readonly ruleFile: string;
   /** True if that rule file is in the directory. */
   readonly hasRuleFile: boolean;
-  /** True for a rota whose file leaves its `start` to the server. */
-  readonly lacksStart: boolean;
 }
 
 export interface PairOptions {
@@ -102,10 +100,6 @@ export async function pairDefinitions(
         exported,
         ruleFile,
         hasRuleFile: ruleFiles.has(ruleFile),
-        lacksStart:
-          server?.kind === "rota" &&
-          server.body["start"] !== undefined &&
-          completed?.body["start"] === undefined,
         file: local && definitionVersion(asDeclared(local)),
         parts: local && partsOf(directory, local, { nowMs, source, team }),
         server: server && definitionVersion(server),

@@ -1,6 +1,7 @@
 /**
  * The one rule of `export`, for every kind: compare both sides with the version that was last
- * applied or exported. Write what changed on the server, and keep what changed in the file.
+ * applied or exported. Write what changed on the server, and keep what changed in the file. A file
+ * that was only reset is written again, so that a job which looks for drift finds it every time.
  */
 
 import type { AppliedVersion } from "#api/definitions.ts";
@@ -22,6 +23,8 @@ export interface Sides {
   readonly isNamed: boolean;
   /** False if a missing file does not ask for a deletion, as after emptying the directory. */
   readonly isPrunable: boolean;
+  /** True for a rule that belongs in an existing rule file, which a reset can take it out of. */
+  readonly isInRuleFile?: boolean;
   /** How long ago the file was modified. */
   ageMs(): number;
 }
@@ -54,6 +57,20 @@ export type Verdict =
   | "conflict"
   | "unknown";
 
+/** Like `verdictOf`, but repeats the last export of a file that was reset since. */
+export function mergeVerdict(sides: Sides, history: History): Verdict {
+  const verdict = verdictOf(sides, history);
+  const { exists, exported, source } = history;
+  if (verdict === "unknown") {
+    const wasRemoved = exported?.server === undefined && exported?.source === source && !exists;
+    return wasRemoved && isReset(sides, history) ? "remove" : verdict;
+  }
+  if (verdict !== "keep") return verdict;
+  const script = withoutExportedSettings(sides, history);
+  if (isReset(sides, history) || isReset(script, history)) return "write";
+  return verdictOf(script, history);
+}
+
 export function verdictOf(sides: Sides, history: History): Verdict {
   const { file, server, isCurrent, isNamed, isPrunable } = sides;
   if (isCurrent) return "current";
@@ -72,7 +89,7 @@ export function verdictOf(sides: Sides, history: History): Verdict {
  * True if the file is back at the version that was last applied, or at one that `export` has
  * replaced since. That happens after `git reset`, which an uncommitted record survives.
  */
-export function isReset({ file = "" }: Sides, history: History): boolean {
+function isReset({ file = "" }: Sides, history: History): boolean {
   return file === history.applied?.file || replacedSinceApply(history).includes(file);
 }
 
@@ -80,7 +97,7 @@ export function isReset({ file = "" }: Sides, history: History): boolean {
  * Leaves out a settings file that is as `export` wrote it. If Git does not track that file, a reset
  * pairs it with an older script, and nobody has edited either.
  */
-export function withoutExportedSettings(sides: Sides, { exported }: History): Sides {
+function withoutExportedSettings(sides: Sides, { exported }: History): Sides {
   const { parts } = sides;
   return parts && parts.settings === exported?.settings ? { ...sides, file: parts.script } : sides;
 }
@@ -89,11 +106,11 @@ const REPLACED_KEPT = 10;
 
 /** The replaced versions, newest first, once the file has the version `next`. */
 export function replacedVersions(
-  { file, isPrunable, parts }: Sides,
+  { file, isInRuleFile, parts }: Sides,
   history: History,
   next: string | undefined,
 ): string[] {
-  const last = file ?? (isPrunable ? "" : history.exported?.file);
+  const last = file ?? (isInRuleFile ? "" : history.exported?.file);
   const script = last === next ? undefined : parts?.script;
   const all = new Set(
     [last, script, ...replacedSinceApply(history)].filter((one) => one !== undefined),

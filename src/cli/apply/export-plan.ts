@@ -16,12 +16,11 @@ import {
 } from "./export-definitions.ts";
 import {
   type History,
-  isReset,
+  mergeVerdict,
   replacedVersions,
   type Sides,
   type Verdict,
   verdictOf,
-  withoutExportedSettings,
 } from "./export-merge.ts";
 import { directoryId, type Exported, readRecord } from "./export-record.ts";
 import { type ExportedRoutes, routeFiles, withKnownRoutes } from "./export-routes.ts";
@@ -33,6 +32,8 @@ import type { FileChanges } from "./write-files.ts";
 export interface ExportSource {
   readonly definitions: readonly Definition[];
   readonly routes: ExportedRoutes | undefined;
+  /** True if the local tasks of some member are unknown. */
+  readonly lacksMembers?: boolean;
   /** Absent for a backup. */
   readonly versions?: AppliedVersions | undefined;
   /** Absent for a backup. */
@@ -87,14 +88,9 @@ export async function planExport(
   const { historyOf, knownIds } = readHistories(directory, from);
   const source = existsSync(directory) ? await sourceOf(directory, api) : undefined;
   const options = { nowMs, source, team };
-  const merges = from.versions?.merge === true;
-  const decide = (sides: Sides, history: History): Verdict => {
-    // A backup is restored, not merged: the history of the files says nothing about it.
-    if (!api) return verdictOf({ ...sides, isNamed: true }, history);
-    if (merges || sides.isCurrent || !isReset(sides, history)) return verdictOf(sides, history);
-    if (sides.server !== undefined) return "write";
-    return history.exists ? "unknown" : "remove";
-  };
+  // A backup is restored, not merged: the history of the files says nothing about it.
+  const decide = (sides: Sides, history: History): Verdict =>
+    api ? mergeVerdict(sides, history) : verdictOf({ ...sides, isNamed: true }, history);
 
   const decided = new Map<Pair, Decision>();
   const pairs = await pairDefinitions(directory, definitions, options);
@@ -109,17 +105,14 @@ export async function planExport(
       skipped++;
       continue;
     }
-    // Without `merge-exports`, a missing file is written again. Removing a rule from its file is
-    // an edit of that file, unless the rule could only be a script.
-    const isPrunable = merges
-      ? pair.isPrunable
-      : pair.hasRuleFile && !(actual && extraSettingOf(actual));
-    const sides = { ...pair, isPrunable, isNamed: named !== undefined && names.includes(named) };
+    const sides = {
+      ...pair,
+      isInRuleFile: pair.hasRuleFile && !(actual && extraSettingOf(actual)),
+      isNamed: named !== undefined && names.includes(named),
+    };
     const history = { ...historyOf(id, actual), mayBeRenamed: renamedKinds.has(actual?.kind) };
     const [name = path] = names;
-    let outcome = decide(sides, history);
-    if (outcome === "keep" && !merges)
-      outcome = decide(withoutExportedSettings(sides, history), history);
+    const outcome = decide(sides, history);
     decided.set(pair, { path, name, sides, history, actual, outcome });
   }
   const wanted = rules
@@ -127,7 +120,6 @@ export async function planExport(
     : api
       ? await editedRuleFiles(definitions, api)
       : [];
-  if (api && !merges) preferServer(decided, new Set(wanted));
   const changes = await definitionChanges(directory, decided, new Set(wanted), { ...options, api });
   if (team !== undefined && (await teamOf(directory)) === undefined)
     changes.set(TEAM_FILE, settingsText({ team }));
@@ -139,9 +131,7 @@ export async function planExport(
   for (const file of routeFiles(directory, routes, { isNamed, knownIds, nowMs, team })) {
     const known = historyOf(file.id);
     const history = { ...known, applied: withKnownRoutes(file, known.applied, routes) };
-    const verdict = decide(file, history);
-    const isLeft = !merges && file.server === undefined && verdict !== "current";
-    const outcome = isLeft ? "unknown" : verdict;
+    const outcome = decide(file, history);
     if (isTaken(outcome)) changes.set(file.path, file.text);
     // The routes may be hidden from this user, or loaded from a file.
     if (outcome !== "unknown" || !known.exists)
@@ -152,27 +142,6 @@ export async function planExport(
 }
 
 const isTaken = (outcome: Outcome): boolean => ["write", "overwrite", "remove"].includes(outcome);
-
-/**
- * Without `merge-exports`, the server's change wins, rotas get their `start`, only `wanted` rule
- * files are rewritten, and nothing is removed.
- */
-function preferServer(decided: ReadonlyMap<Pair, Decision>, wanted: ReadonlySet<string>): void {
-  // The old name of a renamed rule is the exception, because it would page twice.
-  const withNewRule = new Set(
-    [...decided].flatMap(([{ local, ruleFile }, { outcome }]) =>
-      !local && outcome !== "keep" && wanted.has(ruleFile) ? ruleFile : [],
-    ),
-  );
-  for (const [{ actual, lacksStart, local, ruleFile }, decision] of decided) {
-    const { outcome, sides } = decision;
-    if (outcome === "keep" || outcome === "unknown") continue;
-    if (outcome === "current") decision.outcome = lacksStart ? "write" : outcome;
-    else if (actual === undefined)
-      decision.outcome = local?.isRule && withNewRule.has(ruleFile) ? "remove" : "unknown";
-    else if (!sides.isNamed) decision.outcome = "overwrite";
-  }
-}
 
 /** The kinds that have a file which no server has seen, if the directory is a working copy. */
 function kindsWithNewFiles(
@@ -187,7 +156,7 @@ function kindsWithNewFiles(
   return new Set(isWorkingCopy ? added.map(({ kind }) => kind) : []);
 }
 
-function readHistories(path: string, { versions }: ExportSource) {
+function readHistories(path: string, { lacksMembers = false, versions }: ExportSource) {
   const [record, directory] = [readRecord(path), directoryId(path)];
   const applied = new Map(versions?.applied.map((one) => [one.definition, one]));
   const existing = new Set(versions?.existing);
@@ -204,7 +173,7 @@ function readHistories(path: string, { versions }: ExportSource) {
       applied: applied.get(id),
       directory,
       source: isLocal ? member : cluster,
-      exists: versions === undefined || existing.has(id),
+      exists: versions === undefined || existing.has(id) || (isLocal && lacksMembers),
     };
   };
   return { historyOf, knownIds: [...(record?.keys() ?? []), ...applied.keys()] };
@@ -253,27 +222,28 @@ async function definitionChanges(
 }
 
 /** The entries of the directory's record, once the plan is carried out. */
-export function recordOf(
-  { changes, decisions }: ExportPlan,
-  merges: boolean,
-): ReadonlyMap<string, Exported | undefined> {
+export function recordOf({
+  changes,
+  decisions,
+}: ExportPlan): ReadonlyMap<string, Exported | undefined> {
   const settled = decisions.filter(({ outcome }) => outcome === "current" || isTaken(outcome));
   return new Map<string, Exported | undefined>(
     settled.map(({ actual, history, outcome, path, sides }) => {
       const { id, file, server, written } = sides;
       const { applied, source } = history;
       const own = outcome === "current" ? file : written;
-      const replaced = merges ? [] : replacedVersions(sides, history, own ?? server);
+      const replaced = replacedVersions(sides, history, own ?? server);
       const text = actual?.texts[".tick"] && changes.get(`${path}.yaml`);
       const settings = text ? textVersion(text) : history.exported?.settings;
       const last = {
+        ...(source && { source }),
         ...(applied && { applied: applied.at }),
         ...(replaced.length > 0 && { replaced }),
-        ...(settings && !merges && { settings }),
+        ...(settings && { settings }),
       };
       // A file that is added again after its removal must not be taken for the applied one.
-      if (server === undefined) return [id, Object.keys(last).length > 0 ? last : undefined];
-      return [id, { file: own ?? server, server, ...(source && { source }), ...last }];
+      if (server === undefined) return [id, applied || replaced.length > 0 ? last : undefined];
+      return [id, { file: own ?? server, server, ...last }];
     }),
   );
 }

@@ -18,7 +18,7 @@ import { updateRecord } from "./export-record.ts";
 import { readRoutes } from "./export-routes.ts";
 import { extraSettingOf } from "./export-rules.ts";
 import { teamOf } from "./from-files.ts";
-import { readOwners, readServer } from "./from-server.ts";
+import { readOtherMembers, readOwners, readServer, withLocalDefinitions } from "./from-server.ts";
 import { writeFiles } from "./write-files.ts";
 
 export interface ExportArgs {
@@ -31,7 +31,7 @@ export interface ExportArgs {
 
 const CONFLICTS: readonly Outcome[] = ["conflict", "differs", "unwritable", "held"];
 
-/** With `merge-exports`, a conflict throws an `Error` after the other files are written. */
+/** A conflict throws an `Error` after the other files are written. */
 export async function exportTo(
   directory: string,
   context: CommandContext,
@@ -61,16 +61,13 @@ export async function exportTo(
   for (const path of written) dryRun?.would(`write ${path}`);
   for (const path of removed) dryRun?.would(`remove ${path}`);
   const copies = dryRun === undefined ? writeFiles(directory, plan.changes) : [];
-  const merges = from.versions?.merge === true;
   // A file that is restored from a backup is an edit, until it is applied.
-  if (dryRun === undefined && backup === undefined) updateRecord(directory, recordOf(plan, merges));
+  if (dryRun === undefined && backup === undefined) updateRecord(directory, recordOf(plan));
 
   const having = (wanted: Outcome) => plan.decisions.filter(({ outcome }) => outcome === wanted);
   const paths = (wanted: Outcome) => having(wanted).map(({ path }) => path);
   const conflicting = CONFLICTS.flatMap(having);
   const conflicts = conflicting.map((one) => conflictText(one, source));
-  const fails = conflicts.length > 0 && merges;
-  for (const text of fails ? [] : conflicts) await printWarning(environment, text);
   const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
   const teams = new Set(owners.flatMap((one) => one.team ?? []));
   const left = paths("unknown");
@@ -98,7 +95,7 @@ export async function exportTo(
       `${counted(plan.count, "definition")}, ${counted(written.length, "file")} written`,
     ],
   );
-  if (fails) throw new Error(conflicts.join("\n"));
+  if (conflicts.length > 0) throw new Error(conflicts.join("\n"));
 }
 
 function conflictText({ actual, name, outcome, path, sides }: Decision, source: string): string {
@@ -119,13 +116,19 @@ async function fromServer(
   { api, environment }: CommandContext,
   team: string | undefined,
 ): Promise<ExportSource> {
-  const definitions = await readServer(api, environment.nowMs(), team);
+  const nowMs = environment.nowMs();
+  const own = await readServer(api, nowMs, team);
+  // The tasks of a team are cluster tasks.
+  const others = team === undefined ? await readOtherMembers(api) : [];
+  const { definitions, warnings } = withLocalDefinitions(own, others, nowMs);
+  for (const warning of warnings) await printWarning(environment, warning);
   const routes = await readRoutes(api, team);
   const query = team === undefined ? {} : { team };
   return {
     api,
     definitions,
     routes,
+    lacksMembers: others.some(({ answered }) => !answered),
     versions: await api.call("GET /definitions/applied", { query }),
   };
 }

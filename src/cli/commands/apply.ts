@@ -12,7 +12,9 @@ const ARGS = {
   prune: boolean(
     "Also delete definitions that have no file. A kind of definition is pruned only if its folder exists, and a silence only if it came from a file. On a terminal, the command asks for confirmation.",
   ),
-  cluster: boolean("Create new tasks as cluster tasks, unless their file has cluster: false."),
+  cluster: boolean(
+    "Create new tasks as cluster tasks, unless their file has cluster: false. This is the default. With -cluster=false, they exist only on the member at -url.",
+  ),
   ...TEAM_ARGS,
   strict: boolean(
     "Change nothing and fail if there is a warning. Advisories, which point out possibly unintended effects, do not cause a failure.",

@@ -12,7 +12,8 @@ import { Progress } from "../output/progress.ts";
 export const backup: Command = command({
   name: "backup",
   summary: "Back up the server's database to a file.",
-  description: `Writes a copy of the server's database to a file while the server keeps running. Recordings are not included.`,
+  description: `Writes a copy of the server's database to a file while the server keeps running. Recordings are not included.
+The command names the local tasks of other members, which the backup lacks.`,
   json: '{"path", "bytes"}',
   changes: true,
   args: { path: positional("PATH", "file") },

@@ -14,7 +14,9 @@ import { report } from "../output/output.ts";
 
 const CHANGE_ARGS = {
   section: positional("SECTION[/NAME]"),
-  everywhere: boolean("Apply the change to all members."),
+  everywhere: boolean(
+    "Also apply the change to members that it does not replicate to, as in an unencrypted cluster.",
+  ),
 };
 
 export const config: Command = command({
@@ -37,7 +39,7 @@ kapacitord config prints the sections that cannot change at run time.`,
       show,
     ),
     set: verb(
-      "Overrides options immediately. Overrides persist across restarts.",
+      "Overrides options immediately, on all members. Overrides persist across restarts. A warning names the members that have not got the change.",
       { ...CHANGE_ARGS, options: positional("OPTION=VALUE...") },
       set,
     ),

@@ -41,7 +41,7 @@ const ARGS = {
   "no-reload": boolean("Do not restart a running task."),
   force: boolean("Restart the task even if a service that the script uses is disabled."),
   cluster: boolean(
-    "Create a cluster task, which moves to another member when one fails. All members must receive the points. This is the default with [cluster] share-by-default. With -cluster=false, a new task runs on the member at -url.",
+    "Define the task for all members, which is the default for a new task. With -cluster=false, a new task exists only on the member at -url.",
   ),
 };
 

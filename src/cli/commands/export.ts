@@ -33,13 +33,14 @@ export const exportCommand: Command = command({
   name: "export",
   summary: "Write tasks, templates, topic handlers, silences, people, rotas and routes to files.",
   description: `Writes the server's definitions to the files that kapacitor apply reads. Handlers and people are written with their
-passwords and tokens. Expired silences are skipped. Use -skip-ad-hoc-silences when you export to Git.
+passwords and tokens. The local tasks of all members are included. Expired silences are skipped. Use -skip-ad-hoc-silences when you export to Git.
 
 Each definition is compared with the version that was last applied or exported. Changes on the server are written
-to the files, and changes that exist only in a file are kept. A missing file is written again.
+to the files, and changes that exist only in a file are kept. A file that was reset to an earlier version is
+written again.
 
-With [alert] merge-exports, files that you have deleted are not written again, and a file is removed if its definition
-was deleted on the server. The export then fails if a definition has changed both in its file and on the server.
+Files that you have deleted are not written again, and a file is removed if its definition was deleted on the server.
+The export fails if a definition has changed both in its file and on the server.
 To take the server's version, name the file with -only.
 
 The file .kapacitor-export records the exported versions. Commit it together with the other files.

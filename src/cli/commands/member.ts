@@ -21,6 +21,11 @@ const ADD_ARGS = {
   ),
 };
 
+const REMOVE_ARGS = {
+  member: positional("MEMBER_ID|RPC_ADDRESS", "members"),
+  force: boolean("Remove the member even if it runs the last copy of a task."),
+};
+
 export const member: Command = command({
   name: "member",
   program: "kapacitorctl",
@@ -42,7 +47,7 @@ export const member: Command = command({
     ),
     remove: verb(
       "Removes a member, whether or not it is running. The member stops sending notifications, and should be shut down.",
-      { member: positional("MEMBER_ID|RPC_ADDRESS", "members") },
+      REMOVE_ARGS,
       removeMember,
     ),
     encrypt: verb(
@@ -84,13 +89,17 @@ async function createToken(_args: Parsed, context: CommandContext): Promise<void
   report(context, created, [created.token]);
 }
 
-async function removeMember({ rest }: Parsed, context: CommandContext): Promise<void> {
+async function removeMember(
+  { force, rest }: Parsed<typeof REMOVE_ARGS>,
+  context: CommandContext,
+): Promise<void> {
   const [id, ...more] = rest;
   if (id === undefined || more.length > 0) {
     throw new UsageError("Must provide the ID of the member to remove.");
   }
   await context.api.call("DELETE /cluster/members/:id", {
     params: { id: await idOf(id, context) },
+    query: { force: force || undefined },
   });
   if (!context.environment.errIsTerminal || context.dryRun !== undefined) return;
   await printMessage(

@@ -32,7 +32,7 @@ import {
   type UpdateAction,
 } from "./override-action.ts";
 import { type ApplicableOverrides, OverrideSet } from "./override-set.ts";
-import { type ElementChange, type ElementView, viewSection } from "./redact.ts";
+import { type ElementChange, type ElementView, secretsOf, viewSection } from "./redact.ts";
 import { type SectionListener, SectionListeners } from "./section-listeners.ts";
 import {
   deleteOverride,
@@ -151,6 +151,12 @@ export class ConfigService {
       const unset = used.filter(([option]) => Reflect.get(Object(elements[i]), option) === "");
       return { ...each, options: { ...each.options, ...Object.fromEntries(unset) } };
     });
+  }
+
+  /** The values that `view` hides, for each of its elements. */
+  secrets(name: string): readonly unknown[] {
+    const section = this.#sections.get(name);
+    return section === undefined ? [] : secretsOf(section, Reflect.get(this.#current, name));
   }
 
   /** The changes that the API has made to the elements of a section, by their names. */

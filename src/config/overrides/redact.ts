@@ -6,8 +6,8 @@
  */
 
 import { formatGoDuration } from "#lib/duration.ts";
-import { compareBytes, sorted } from "#lib/formats/json.ts";
-import { isSecretParameter, redactUrl } from "#lib/http/redact-url.ts";
+import { compareBytes, encodeJson, sorted } from "#lib/formats/json.ts";
+import { isSecretParameter, MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { isInt64 } from "#lib/int64.ts";
 import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
 import { isTable } from "../decode.ts";
@@ -45,6 +45,21 @@ export function viewSection(section: Section, value: unknown): readonly ElementV
       options,
       redacted: redacted.length === 0 ? null : redacted,
     };
+  });
+}
+
+/** The values that `viewSection` hides or masks, for each element. */
+export function secretsOf(section: Section, value: unknown): readonly unknown[] {
+  return elementsOf(value).map((element) => hiddenValues(section.fields, element));
+}
+
+function hiddenValues(fields: Fields, element: unknown): readonly unknown[] {
+  const shown = viewOptions(fields, element);
+  return [...fieldsByApiName(fields)].flatMap(([name, { key, spec }]) => {
+    const value = isTable(element) ? element[key] : undefined;
+    if (spec.shape.kind === "table") return hiddenValues(spec.shape.fields, value);
+    const isHidden = spec.redacted || encodeJson(shown[name] ?? null).includes(MASK);
+    return isHidden ? [isTable(value) ? sorted(value) : value] : [];
   });
 }
 

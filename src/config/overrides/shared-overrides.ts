@@ -44,6 +44,11 @@ export interface SharedOverridesDeps {
   readonly log: Log;
 }
 
+export type SharedOutcome = UpdateOutcome & {
+  /** The overrides that were published, and the addresses of the live members that lack them. */
+  readonly published?: { readonly keys: readonly string[]; readonly behind: readonly string[] };
+};
+
 export class SharedOverrides {
   readonly #deps: SharedOverridesDeps;
   #last: Promise<unknown> = Promise.resolve();
@@ -84,7 +89,7 @@ export class SharedOverrides {
     target: Target,
     action: UpdateAction,
     accepted?: () => Promise<void>,
-  ): Promise<UpdateOutcome> {
+  ): Promise<SharedOutcome> {
     const mine = this.#last.then(() => this.#update(target, action, accepted));
     this.#last = mine.catch(() => {});
     return mine;
@@ -94,7 +99,7 @@ export class SharedOverrides {
     target: Target,
     action: UpdateAction,
     accepted?: () => Promise<void>,
-  ): Promise<UpdateOutcome> {
+  ): Promise<SharedOutcome> {
     const { config, table } = this.#deps;
     if (this.#repeatsAddition(target, action)) return { kind: "done" };
     let changes: OverrideChanges = new Map();
@@ -110,8 +115,8 @@ export class SharedOverrides {
           table.put({ id, options: one?.options ?? null, create: one?.create ?? false }),
         ),
       );
-      await Promise.all(saved.map((one) => one.everywhere()));
-      return outcome;
+      const behind = (await Promise.all(saved.map((one) => one.everywhere()))).flat();
+      return { ...outcome, published: { keys: [...changes.keys()], behind } };
     } catch (error) {
       if (!(error instanceof SharedRecordError)) throw error;
       return {

@@ -27,8 +27,8 @@ const clusterFields = {
   "partitioned-by": texts([], {
     doc: "Tags that determine which partition a series is written to, such as `host`. An entry such as `host or instance` uses `host` if the series has that tag, and `instance` otherwise. This key is required if `partition` is set. Stream tasks must group by these tags.",
   }),
-  "share-by-default": flag(false, {
-    doc: "Replicate new tasks, new templates and `kapacitor config set` changes to all members by default. Use the same value on all members. `kapacitord init` enables this setting.",
+  "share-by-default": flag(true, {
+    doc: "Replicate new tasks, new templates and `kapacitor config set` changes to all members by default. Use the same value on all members.",
   }),
   join: texts([], {
     doc: "RPC addresses of all members, as host or host:port, for joining automatically. A DNS name can stand for several members. The default port is that of `[rpc]`.",

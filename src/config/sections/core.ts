@@ -39,7 +39,7 @@ export const alert = defineSection({
     }),
     "task-redundancy": integer(0, {
       min: 0,
-      doc: "Number of members that run each cluster task. If it is 0, the value of `redundancy` is used.",
+      doc: "Number of members that run each cluster task. 0 means all members, or `redundancy` members in a cluster with partitions.",
     }),
     "delay-per-member": duration(10 * SECOND, {
       doc: "How long to wait for an unresponsive member before the next member takes over and sends the notification.",
@@ -52,12 +52,6 @@ export const alert = defineSection({
     }),
     "route-topics": texts([], {
       doc: "Patterns, such as `*`, of the topics whose alerts all go through the routes, in addition to the topic `prometheus`. With a list, `redundancy` is ignored. If the list is empty, the routes get each alert that no handler, global receiver or later node takes.",
-    }),
-    "fail-skipped-routes": flag(false, {
-      doc: "`kapacitor apply` skips an alertmanager.yml that was exported from another cluster. If this key is true, a skipped file always makes the command fail. If false, the command fails only when this cluster has no routes of its own.",
-    }),
-    "merge-exports": flag(false, {
-      doc: "Make `kapacitor export` remove the files of definitions that were deleted on the server. The command then also fails if a definition has changed both in its file and on the server.",
     }),
     "sns-endpoints": texts([], {
       doc: "Additional URLs at which the server may confirm SNS subscriptions, for example the URL of an emulator.",
@@ -117,9 +111,11 @@ export const alert = defineSection({
   retired: [
     "critical-kafka-alerts",
     "expire-stale-acks",
+    "fail-skipped-routes",
     "follow-up-health-alerts",
     "global-once",
     "list-open-incidents",
+    "merge-exports",
     "notify-all-health-alerts",
     "reopen-groups",
     "report-doubled-senders",

@@ -1,4 +1,4 @@
-/** Applies a configuration override that an operator made for all members. */
+/** Applies and checks the configuration overrides that an operator made for all members. */
 
 import type { SettingsChange } from "#cluster/calls/change-settings.ts";
 import { actionOf } from "#config/overrides/override-action.ts";
@@ -16,4 +16,18 @@ export async function changeOwnSettings(
   const service = shared === undefined || shared.isReplicating ? overrides : shared;
   const outcome = await service.update({ section, element }, actionOf(action));
   return outcome.kind === "done" ? "" : outcome.error;
+}
+
+/** Returns why the cluster's overrides with these keys are not in effect here, or "". */
+export function whyIgnored(
+  overrides: ConfigService,
+  shared: SharedOverrides | undefined,
+  keys: readonly string[],
+): string {
+  if (shared === undefined)
+    return "[cluster] share-by-default is off there; repeat it with -everywhere";
+  const stored = overrides.storedKeys();
+  return keys.some((key) => stored.get(key) === false)
+    ? 'it cannot be applied there; see the log for "stored override is not applied"'
+    : "";
 }

@@ -22,6 +22,7 @@ import { readHistory } from "#alert/replication/calls/read-history.ts";
 import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
 import { autoJoin } from "#cluster/calls/auto-join.ts";
 import { changeSettings } from "#cluster/calls/change-settings.ts";
+import { checkSettings } from "#cluster/calls/check-settings.ts";
 import { handOver } from "#cluster/calls/hand-over.ts";
 import { joinEncrypted } from "#cluster/calls/join-encrypted.ts";
 import { joinKey } from "#cluster/calls/join-key.ts";
@@ -114,4 +115,5 @@ export const CALLS: readonly Call[] = [
   readCheckpoint, // 52
   copyCheckpoint, // 53
   readAbsences, // 54
+  checkSettings, // 55
 ];

@@ -60,7 +60,10 @@ function desiredTask(body: JsonRecord): Completion {
       const { templateId } = parts;
       const script =
         templateId === "" ? text(body, "script") : (defaults.templates.get(templateId) ?? "");
-      const wasShared = actual === undefined ? defaults.isShared : actual.body["cluster"] === true;
+      const wasShared =
+        actual === undefined
+          ? defaults.isShared && !defaults.localIds?.has(parts.id)
+          : actual.body["cluster"] === true;
       const isShared = cluster ?? wasShared;
       const { ruleFile } = { ...notFromRule(script), ...body };
       return taskOf({ ...parts, script, isShared, ruleFile });

@@ -41,6 +41,11 @@ export const Inventory = Type.Object({
   handlers: Type.Optional(Names),
   /** The enabled service sections, each with a checksum of its settings without secrets. */
   sections: mapOf(Text),
+  /**
+   * Short checksums of secrets, by `SECTION/ELEMENT` and the checksum of the settings that decide
+   * which account they belong to. A 1.10.0 member sends none.
+   */
+  secrets: Type.Optional(mapOf(Text)),
   /** Changed settings that take effect only after a restart. */
   waiting: Names,
   /**
@@ -91,6 +96,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
     ...missing(members, "handler", ({ handlers }) => handlers, HANDLER_HINT),
     ...missing(members, "section", ({ sections }) => Object.keys(sections), SECTION_HINT),
     ...differing(members, "section", ({ sections }) => sections, SECTION_SAME_HINT),
+    ...differing(members, "secret", ({ secrets }) => secrets, SECRET_HINT),
     ...members.flatMap(({ name, inventory }) =>
       restoredProblems(name, inventory.changedSinceBackup),
     ),
@@ -221,6 +227,8 @@ const TEMPLATE_HINT =
 const DEFINITION_HINT = "define them alike on all members, or replace them with cluster tasks";
 const SECTION_SAME_HINT =
   "make it the same everywhere, then SIGHUP; kapacitord config -check validates a file";
+const SECRET_HINT =
+  "set the valid secret with kapacitor config set, or in all files and then SIGHUP: any member may have to use it";
 const HANDLER_HINT = "wait for the next sync (5m) and run doctor again";
 const SECTION_HINT =
   "enable it in the configuration of all members, then SIGHUP: any of them may have to send an alert";
@@ -266,13 +274,18 @@ function differing(
     const having = known.filter(({ sums }) => sums.has(item));
     const groups = [...Map.groupBy(having, ({ sums }) => sums.get(item)).values()];
     const between = groups.map((group) => group.map(({ name }) => name).join(", ")).join(" and ");
-    return groups.length < 2 ? [] : { between, name: check === "section" ? `[${item}]` : item };
+    return groups.length < 2 ? [] : { between, name: shownName(check, item) };
   });
   return [...Map.groupBy(items, ({ between }) => between)].map(([between, some]) => {
     const names = few(some.map(({ name }) => name));
     const what = some.length > 1 ? `${check}s ${names} differ` : `${check} ${names} differs`;
     return { from: "all", to: "all", check, problem: `${what} between ${between}`, advice };
   });
+}
+
+function shownName(check: string, item: string): string {
+  if (check === "secret") return `of [${item.slice(0, item.lastIndexOf(" "))}]`;
+  return check === "section" ? `[${item}]` : item;
 }
 
 /** Reports what keeps `[cluster] share-by-default` from making settings cluster-wide. */
@@ -287,8 +300,8 @@ function sharingProblems(members: readonly Member[]): readonly Problem[] {
   for (const { name, inventory } of members) {
     if (inventory.sharing !== undefined) continue;
     const problem =
-      "[cluster] share-by-default is not set, so it does not get the configuration changes of other members";
-    add(name, problem, "set it on all members and restart them");
+      "[cluster] share-by-default is off, so it does not get the configuration changes of other members";
+    add(name, problem, "use the same value on all members, and restart them");
   }
   if (sharing.some(({ isReplicating }) => !isReplicating)) {
     const problem =

@@ -44,7 +44,7 @@ const MEMBER_STEPS: Readonly<Record<string, MemberStep>> = {
   sharing: {
     isDone: ({ config }) => config.cluster["share-by-default"],
     problem: "new tasks and settings stay on the member that receives them",
-    advice: "set [cluster] share-by-default = true",
+    advice: "remove share-by-default = false from [cluster]",
   },
   authentication: {
     isDone: ({ config }) => config.http["auth-enabled"] && config.auth.enabled,

@@ -10,11 +10,10 @@ const LARGE_CLUSTER = 5;
 export function redundancyFindings({ members }: Pick<ClusterView, "members">): readonly Problem[] {
   if (
     members.length < LARGE_CLUSTER ||
-    members.every((member) => (member.taskRedundancy ?? member.redundancy) > 0)
+    members.every(({ redundancy, taskRedundancy = 0 }) => redundancy + taskRedundancy > 0)
   )
     return [];
   const problem = `all ${members.length} members own every topic, so each new member adds to the cost of an alert`;
-  const advice =
-    "set [alert] redundancy = 3 on all members, and with route-topics also task-redundancy = 3";
+  const advice = "set [alert] redundancy = 3 and task-redundancy = 3 on all members";
   return [{ from: "all", to: "all", check: "scale", problem, advice }];
 }

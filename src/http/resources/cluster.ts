@@ -8,13 +8,14 @@ import type { ClusterView, MemberView } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { failure, required } from "../errors.ts";
+import { lastCopiesOn } from "#tasks/cluster/last-copies.ts";
+import { ApiError, failure, required } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { assertConsent } from "../user-errors.ts";
 
-const route = routesUsing<Services<"cluster" | "users">>();
+const route = routesUsing<Services<"cluster" | "tasks" | "users">>();
 
 export const cluster = [
   route("GET /cluster", (_call, services): Sent<Cluster> => {
@@ -66,6 +67,12 @@ export const cluster = [
   }),
   route("DELETE /cluster/members/:id", async (call, services) => {
     const id = required(call.params.id, "member id");
+    const need = call.query.force ? undefined : await lastCopiesOn(id, services);
+    if (need !== undefined)
+      throw new ApiError(
+        409,
+        `the member was not removed, because ${need}; define them with -cluster, or use -force`,
+      );
     const partition = onlyPartitionOf(services.membership.view(), id);
     try {
       await services.membership.remove(id);

@@ -10,6 +10,7 @@ import type { FailedChange } from "#cluster/replication/settings-changes.ts";
 import { actionOf, type Target } from "#config/overrides/override-action.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { ElementChange, ElementView } from "#config/overrides/redact.ts";
+import type { SharedOutcome } from "#config/overrides/shared-overrides.ts";
 import { ApiError, badRequest, failure, unknown } from "../errors.ts";
 import { jsonLineResponse, link, pathPart, type Sent } from "../response.ts";
 import { type RouteRequest, routesUsing } from "../route.ts";
@@ -56,11 +57,18 @@ export const config = [
         if (isEverywhere)
           failed = await settingsChanges.forwardToOthers(change, shared?.isReplicating);
       };
-      const outcome = await (shared?.update(target, action, forward) ??
+      const outcome: SharedOutcome = await (shared?.update(target, action, forward) ??
         service.update(target, action));
       switch (outcome.kind) {
         case "done":
           if (shared === undefined) await forward();
+          call.warn(
+            ...(await settingsChanges.unreached({
+              ...(outcome.published ?? { keys: [], behind: [] }),
+              whyLocal: whyLocal(shared),
+              isForwarded: isEverywhere,
+            })),
+          );
           return isEverywhere ? jsonLineResponse({ failed }) : undefined;
         case "refused":
           throw badRequest(outcome.error);
@@ -75,6 +83,11 @@ export const config = [
     },
   ),
 ];
+
+function whyLocal(shared: Uses["sharedOverrides"]): string | undefined {
+  if (shared === undefined) return "[cluster] share-by-default is off";
+  return shared.isReplicating ? undefined : "the cluster is not encrypted";
+}
 
 function configOf(services: Uses): ConfigService {
   if (!services.config.isEnabled) throw new ApiError(403, "config override service is not enabled");

@@ -85,7 +85,7 @@ export const definitions = [
         const { services } = all.transactions;
         call.keepOpen();
         authorizeTeam(call.user, call.body);
-        const { state, skipped, errors } = await withStoredSecrets(call.body, all);
+        const { state, skipped } = await withStoredSecrets(call.body, all);
         const plan = await planState(state, services);
         const { changes, declared, notes, warnings } = plan;
         await authorizeChanges(call.user, call.body, changes, services);
@@ -102,7 +102,7 @@ export const definitions = [
           warnings: [...warnings, ...(check ? advice.warnings : [])],
           ...(notes.length > 0 && { notes }),
           ...(await scriptNotes(subjects, all)),
-          ...reportJson(report, [...skipped, ...advice.advisories], errors),
+          ...reportJson(report, [...skipped, ...advice.advisories], skipped),
           ...(undeclared.length > 0 && {
             undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
           }),
@@ -128,7 +128,7 @@ export const definitions = [
       withRequestMemos(async () => {
         call.keepOpen();
         authorizeTeam(call.user, call.body);
-        const { state, skipped, errors } = await withStoredSecrets(call.body, services);
+        const { state, skipped } = await withStoredSecrets(call.body, services);
         const { transactions } = services;
         // The web UI saves the definitions of teams with an apply.
         const isEdit = isFromBrowser(call.request);
@@ -170,7 +170,7 @@ export const definitions = [
           warnings: [...warnings, ...advice.warnings],
           ...(notes.length > 0 && { notes }),
           ...(await scriptNotes(subjects, services)),
-          ...reportJson(report, [...skipped, ...advice.advisories], errors),
+          ...reportJson(report, [...skipped, ...advice.advisories], skipped),
         };
       }),
     DESIRED_STATE,
@@ -205,10 +205,8 @@ async function withStoredSecrets(
 ): Promise<{
   readonly state: DesiredState;
   readonly skipped: readonly string[];
-  readonly errors: readonly string[];
 }> {
-  if (!state.definitions.some(({ kind }) => kind === "alertmanager"))
-    return { state, skipped: [], errors: [] };
+  if (!state.definitions.some(({ kind }) => kind === "alertmanager")) return { state, skipped: [] };
   const { resolveState } = await import("#routes/editor/stored-secrets.ts");
   return resolveState(state, services);
 }

@@ -4,11 +4,12 @@ import { recordBackup } from "#health/doctor/production.ts";
 import { recordSettings } from "#health/doctor/restored-settings.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { badRequest, unknown } from "../errors.ts";
+import { backupGaps } from "../other-members.ts";
 import { link } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-const route = routesUsing<Services<"config" | "storage">>();
+const route = routesUsing<Services<"tasks" | "config" | "storage">>();
 
 /** Upstream's store names. Here they are all in one database file. */
 const STORES: readonly string[] = [
@@ -25,7 +26,7 @@ const INVALID = "failed to unmarshal storage action ";
 const UNKNOWN_ACTION = `${INVALID}unknown StorageAction `;
 
 export const storage = [
-  route("GET /storage/backup", async (_call, services) => {
+  route("GET /storage/backup", async (call, services) => {
     const { store, clock, config, log } = services;
     // A database that rejects writes can still be copied.
     const warn = (what: string) => (error: unknown) =>
@@ -34,6 +35,7 @@ export const storage = [
         err: errorMessage(error),
       });
     await recordSettings(store, config.current()).catch(warn("settings"));
+    call.warn(...(await backupGaps(services)));
     const copy = await store.backup();
     await recordBackup(store, clock.now().ms).catch(warn("time"));
     return new Response(copy, {

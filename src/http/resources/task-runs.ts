@@ -1,10 +1,11 @@
-/** `/cluster/tasks`: the state of tasks on each member. An extension. */
+/** `/cluster/tasks` and `/cluster/definitions`: the tasks of each member. An extension. */
 
 import type { MemberTasks, TaskRun as RunJson } from "#api/cluster.ts";
+import { definitionsOfOthers } from "#tasks/cluster/local-definitions.ts";
 import type { MemberRuns, TaskRun } from "#tasks/cluster/task-runs.ts";
 import { badRequest } from "../errors.ts";
 import { TASK_RUNS_MAX } from "../limits.ts";
-import { scriptFor } from "../middleware/redact.ts";
+import { scriptFor, varsFor } from "../middleware/redact.ts";
 import { compactJsonResponse, type Sent } from "../response.ts";
 import { type RouteRequest, routesUsing } from "../route.ts";
 import type { HttpServices, Services } from "../services.ts";
@@ -23,6 +24,24 @@ export const taskRuns = [
       members: members.map((one) => memberJson(one, call, clusterTasks)),
     });
   }),
+  route("GET /cluster/definitions", async ({ user }, { shared }) => ({
+    members: (await definitionsOfOthers(shared.runners)).map((member) => ({
+      "api-address": member.address,
+      answered: member.hasAnswered,
+      tasks: member.tasks.map(({ id, templateId, script, dbrps, vars, status }) => ({
+        id,
+        "template-id": templateId,
+        script: scriptFor(user, script),
+        dbrps,
+        vars: varsFor(user, vars, script),
+        status,
+      })),
+      templates: member.templates.map(({ id, script }) => ({
+        id,
+        script: scriptFor(user, script),
+      })),
+    })),
+  })),
 ];
 
 function memberJson(

@@ -22,6 +22,7 @@ import { badRequest, required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { listResponse } from "../middleware/long-list.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
+import { warnOfSharedChange } from "../other-members.ts";
 import {
   asJson,
   compactJsonResponse,
@@ -59,7 +60,9 @@ export const tasks = [
   }),
   route("POST /tasks", async (call, services) => {
     const change = taskChangeOf(call.body, services.language);
-    return savedResponse(call, await services.tasks.create(change, checkOf(call)), services);
+    const task = await services.tasks.create(change, checkOf(call));
+    if (task.cluster && change.cluster === undefined) warnOfSharedChange(call, "task", services);
+    return savedResponse(call, task, services);
   }),
   route(
     "GET /tasks/:id",
@@ -104,6 +107,8 @@ export const tasks = [
       const { restart } = call.query;
       const update = restart ? "updateAndRestart" : "update";
       const task = await services.tasks[update](id, change, checkOf(call));
+      if (task.cluster && change.cluster === undefined && change.status !== "enabled")
+        warnOfSharedChange(call, "task", services);
       const response = await savedResponse(call, task, services);
       // Without this header, the CLI assumes an upstream server and restarts the task itself.
       if (restart) response.headers.set("X-Kapacitor-Restarted", "true");
@@ -112,7 +117,9 @@ export const tasks = [
     { before: taskId },
   ),
   route("DELETE /tasks/:id", async (call, services) => {
-    await services.tasks.delete(taskId(call));
+    const id = taskId(call);
+    if (services.tasks.get(id)?.cluster) warnOfSharedChange(call, "task", services);
+    await services.tasks.delete(id);
   }),
   route("POST /tasks/:id/reset", async (call, services) => {
     await services.tasks.reset(taskId(call));
@@ -242,6 +249,12 @@ class TaskRow {
     return this.#services.clusterTasks.members(this.task.id);
   }
 
+  /** A standalone server lists none, so that `show` and `list` keep upstream's layout. */
+  shownMembers(): Task["members"] {
+    if (this.#services.shared.runners.otherAddresses().length === 0) return undefined;
+    return this.members()?.map(({ id, address }) => ({ id, "api-address": address }));
+  }
+
   stats(): Task["stats"] {
     const { replay, shown } = this.#view;
     const source = replay?.engine ?? this.#services.tasks;
@@ -270,7 +283,7 @@ const FIELDS: Fields<TaskRow, Task> = {
   team: (row) => row.task.team,
   // Present only for cluster tasks.
   cluster: (row) => row.isShared(),
-  members: (row) => row.members()?.map(({ id, address }) => ({ id, "api-address": address })),
+  members: (row) => row.shownMembers(),
 };
 
 const ALWAYS = ["id", "link", "cluster", "members", "team"] as const;

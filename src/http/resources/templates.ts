@@ -9,6 +9,7 @@ import type { TemplateInspection } from "#tasks/template-service.ts";
 import { required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
+import { warnOfSharedChange } from "../other-members.ts";
 import { link, pathPart } from "../response.ts";
 import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
@@ -27,9 +28,11 @@ export const templates = [
       templates: rows.map((row) => project(new TemplateRow(row, readView(call), services))),
     };
   }),
-  route("POST /templates", async (call, services) =>
-    templateJson(call, await services.templates.create(templateChangeOf(call.body)), services),
-  ),
+  route("POST /templates", async (call, services) => {
+    const template = await services.templates.create(templateChangeOf(call.body));
+    if (template.cluster) warnOfSharedChange(call, "template", services);
+    return templateJson(call, template, services);
+  }),
   route(
     "GET /templates/:id",
     (call, services) => {
@@ -45,16 +48,16 @@ export const templates = [
     "PATCH /templates/:id",
     async (call, services) => {
       const id = templateId(call);
-      return templateJson(
-        call,
-        await services.templates.update(id, templateChangeOf(call.body)),
-        services,
-      );
+      const template = await services.templates.update(id, templateChangeOf(call.body));
+      if (template.cluster) warnOfSharedChange(call, "template", services);
+      return templateJson(call, template, services);
     },
     { before: templateId },
   ),
   route("DELETE /templates/:id", async (call, services) => {
-    await services.templates.delete(templateId(call));
+    const id = templateId(call);
+    if (services.templates.get(id)?.cluster) warnOfSharedChange(call, "template", services);
+    await services.templates.delete(id);
   }),
 ];
 

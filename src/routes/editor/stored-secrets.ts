@@ -139,8 +139,8 @@ function replaced(text: string, scalars: readonly Scalar[], print: (value: strin
 
 /**
  * Puts the stored secrets into the routes of a request. The routes of another server are left out,
- * so that the rest of its export can be applied. That is an error, unless this server has routes of
- * its own and `fail-skipped-routes` is off. Throws `invalid`.
+ * so that the rest of its export can be applied. That is still an error, listed in `skipped`.
+ * Throws `invalid`.
  */
 export function resolveState(state: DesiredState, services: Uses) {
   const keys = services.transactions.services.records.of(exportKeys);
@@ -171,8 +171,7 @@ export function resolveState(state: DesiredState, services: Uses) {
       : resolve({ file: path, text, templates: [] }, stored, keys.list());
     return { ...declared, body: { ...body, text: resolved } };
   });
-  const fails = stored === undefined || services.transactions.services.failsSkippedRoutes === true;
-  return { state: { ...state, definitions }, skipped, errors: fails ? skipped : [] };
+  return { state: { ...state, definitions }, skipped };
 }
 
 /**

@@ -21,6 +21,7 @@ import type { LocalTasks, TaskMember, TaskQuery } from "../ports.ts";
 import type { TaskService } from "../task-service.ts";
 import type { StoredTask } from "../task-store.ts";
 import type { TemplateService } from "../template-service.ts";
+import { definitionsPage } from "./local-definitions.ts";
 import { ruleStatusEverywhere } from "./rule-statuses.ts";
 import { ofKey, type SharedTasks, taskKey, templateKey } from "./shared-tasks.ts";
 import { type MemberRuns, TaskRuns } from "./task-runs.ts";
@@ -163,6 +164,10 @@ export class ClusterTasks implements LocalTasks {
     return ruleStatusEverywhere(query, { rules, tasks, runners: shared.runners, isDivided });
   }
 
+  definitionsFrom(offset: number): string {
+    return definitionsPage(this.#deps, offset);
+  }
+
   runsOf(tasks: readonly string[]): string {
     return this.#runs.localJson(tasks);
   }
@@ -207,7 +212,7 @@ export class ClusterTasks implements LocalTasks {
 
   /** Tries the members that run the task, or are assigned to it, until one responds. */
   async #query(
-    query: Exclude<TaskQuery, { what: "runs" | "status" | "inputs" }>,
+    query: Extract<TaskQuery, { what: "show" | "endpoint" }>,
   ): Promise<string | undefined> {
     const { runners } = this.#deps.shared;
     let failure: Error | undefined;

@@ -36,6 +36,9 @@ export const UNCONFIRMED_CHECK_MS = 5_000;
 /** Maximum number of task IDs in one query to another member. */
 export const TASKS_PER_QUERY = 1_000;
 
+/** A page of local definitions for another member ends once it has this many characters. */
+export const DEFINITIONS_PAGE_LENGTH = 1024 * 1024;
+
 /** How long the marks of query rules are collected before they are sent, in ms. */
 export const PERIOD_MARKS_DELAY_MS = 20;
 

@@ -37,7 +37,7 @@ export interface MemberRuns {
 }
 
 /** Maximum number of local tasks returned when no IDs are given. */
-const OWN_MAX = 1_000;
+export const OWN_MAX = 1_000;
 
 export interface TaskRunsDeps {
   readonly tasks: TaskService;

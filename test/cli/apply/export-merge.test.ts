@@ -29,9 +29,8 @@ const RULES = `groups:
     expr: sum(up)
 `;
 
-async function applied(files, mergesExports = true) {
+async function applied(files) {
   const world = await DefinitionWorld.clustered();
-  world.services.transactions.services.mergesExports = mergesExports;
   const at = (path) => `${world.directory}/${path}`;
   world.write(
     Object.fromEntries(Object.entries(files).map(([path, text]) => [`git/${path}`, text])),
@@ -91,56 +90,37 @@ test("a conflict keeps its file, writes the others, and fails", async () => {
   expect(world.read("git/people/eva.yaml")).toBe(person("Eve"));
 });
 
-test("without merge-exports, the server wins a conflict, and an edit of only the file is kept", async () => {
-  await using world = await applied(PEOPLE, false);
-  await world.rename("Eve");
-  world.write({ "git/people/eva.yaml": person("Evi"), "git/people/ben.yaml": person("Ben") });
-  const { code, err, out } = await world.run("export DIR/git");
-  expect([code, err]).toEqual([0, ""]);
-  expect(world.read("git/people/eva.yaml")).toBe(person("Eve"));
-  expect(world.read(`git/${/\.replaced\S+/.exec(out)[0]}`)).toBe(person("Evi"));
-  expect(world.read("git/people/ben.yaml")).toBe(person("Ben"));
-});
-
-test("without merge-exports, export and apply restore what was deleted on the server", async () => {
-  const routes = "route: {receiver: a}\nreceivers: [{name: a}]\n";
-  const files = { ...PEOPLE, "rules/r.yml": RULES, "alertmanager.yml": routes };
-  await using world = await applied(files, false);
-  await world.run("export DIR/git");
-  const response = await fetch(`${world.url}/kapacitor/v1/definitions/apply`, {
-    method: "POST",
-    body: JSON.stringify({
-      definitions: [],
-      delete: ["person eva", "task r.Load"],
-    }),
-  });
-  expect([response.status, (await world.run("route clear")).code]).toEqual([200, 0]);
-  await world.services.settle();
-  expect(await world.run("export DIR/git")).toMatchObject({ code: 0, err: "" });
-  expect(Object.keys(files).map((path) => world.read(`git/${path}`))).toEqual(Object.values(files));
-  expect((await world.run("apply DIR/git")).out.match(/^created/gm)).toHaveLength(3);
-});
-
-test("without merge-exports, a rule that is renamed in the web UI loses its old name", async () => {
-  await using world = await applied({ "rules/r.yml": RULES }, false);
+test("a rule that is renamed in the web UI loses its old name", async () => {
+  await using world = await applied({ "rules/r.yml": RULES });
   const renamed = RULES.replace("alert: Load", "alert: HighLoad");
   await world.saveRules("r", renamed);
   await world.run("export DIR/git");
   expect(world.read("git/rules/r.yml")).toBe(renamed);
 });
 
-test.each([false, true])(
-  "with merge-exports = %p, only the default adds a rota's start",
-  async (merges) => {
-    const rota = "zone: UTC\npeople: [eva, ben]\nturn: weekly, monday 09:00\n";
-    await using world = await applied({ ...PEOPLE, "rotas/r.yaml": rota }, merges);
-    await world.run("export DIR/git");
-    expect(world.read("git/rotas/r.yaml").replace(rota, "")).toMatch(
-      merges ? /^$/ : /^start: \S+\n$/,
-    );
-    expect((await world.run("export DIR/git")).out).toBe("3 definitions, 0 files written\n");
-  },
-);
+test("a reset file is written again, unless the server has changed since the last export", async () => {
+  await using world = await applied(PEOPLE);
+  const resetAndExport = async () => {
+    world.write({ "git/people/eva.yaml": person("Eva") });
+    return [(await world.run("export DIR/git")).code, world.read("git/people/eva.yaml")];
+  };
+  await world.rename("Eve");
+  expect(await resetAndExport()).toEqual([0, person("Eve")]);
+  expect(await resetAndExport()).toEqual([0, person("Eve")]);
+  await world.rename("Evi");
+  expect(await resetAndExport()).toEqual([3, person("Eva")]);
+});
+
+test("the file of a deleted definition is removed after each reset, but not by another server", async () => {
+  await using world = await applied(PEOPLE);
+  await using other = await applied({ "people/ben.yaml": "zone: UTC\n" });
+  await world.services.oncall.deletePerson("eva");
+  for (const [server, left] of [[world], [world], [other, person("Eva")]]) {
+    world.write({ "git/people/eva.yaml": person("Eva") });
+    await server.run(`export ${world.at("git")}`);
+    expect(world.read("git/people/eva.yaml")).toBe(left);
+  }
+});
 
 test("an edit in a clone is kept, although a pipeline has applied the files", async () => {
   await using world = await applied(PEOPLE);
@@ -434,19 +414,7 @@ test("vet -strict-all prints a note without calling it a warning", async () => {
 
 const script = (name) => `dbrp "d"."r"\n\nstream\n    |from()\n        .measurement('${name}')\n`;
 
-test.each(["git", "copy"])(
-  "without merge-exports, an emptied folder of %s is filled again",
-  async (name) => {
-    await using world = await applied({ ...PEOPLE, "tasks/t.tick": script("m") }, false);
-    await world.run(`export DIR/${name}`);
-    rmSync(world.at(`${name}/tasks`), { recursive: true });
-    world.write({ [`${name}/tasks/.gitkeep`]: "" });
-    expect(await world.run(`export DIR/${name}`)).toMatchObject({ code: 0, err: "" });
-    expect(world.read(`${name}/tasks/t.tick`)).toBe(script("m"));
-  },
-);
-
-test("with merge-exports, export names a missing file and the flag that writes it", async () => {
+test("export names a missing file and the flag that writes it", async () => {
   await using world = await applied(PEOPLE);
   world.remove("git/people/eva.yaml");
   expect((await world.run("export DIR/git")).out).toMatch(/skipped people.eva.*-only people.eva/);
@@ -454,8 +422,8 @@ test("with merge-exports, export names a missing file and the flag that writes i
   expect(world.read("git/people/eva.yaml")).toContain("Eva");
 });
 
-test("without merge-exports, a rule that was renamed in the web UI is exported after each reset", async () => {
-  await using world = await applied({ "rules/r.yml": RULES }, false);
+test("a rule that was renamed in the web UI is exported after each reset", async () => {
+  await using world = await applied({ "rules/r.yml": RULES });
   const renamed = RULES.replace("alert: Load", "alert: HighLoad");
   await world.saveRules("r", renamed);
   for (let night = 0; night < 3; night++) {
@@ -465,8 +433,8 @@ test("without merge-exports, a rule that was renamed in the web UI is exported a
   }
 });
 
-test("without merge-exports, a rule that is removed from its file does not return", async () => {
-  await using world = await applied({ "rules/r.yml": RULES }, false);
+test("a rule that is removed from its file does not return", async () => {
+  await using world = await applied({ "rules/r.yml": RULES });
   await world.run("export DIR/git");
   const shorter = RULES.replace(/ {2}# Noisy.*critical }\n/s, "");
   world.write({ "git/rules/r.yml": shorter });
@@ -480,13 +448,12 @@ test.each([
 ])(
   "an untracked settings file hides no change after a reset, and an edit of %s is kept",
   async (file, edit) => {
-    await using world = await applied({ "tasks/t.tick": script("m") }, false);
+    await using world = await applied({ "tasks/t.tick": script("m") });
     await world.run("export DIR/git");
-    for (const [i, how] of ["define", "apply", "apply", "enable", "disable", "define"].entries()) {
+    world.write({ "other/tasks/t.tick": script("m") });
+    for (const [i, how] of ["disable", "apply", "apply"].entries()) {
       world.services.clock.advance(1_000);
-      const command = { define: "define t -tick DIR/other/tasks/t.tick", apply: "apply DIR/other" }[
-        how
-      ];
+      const command = how === "apply" ? "apply DIR/other" : undefined;
       if (command) world.write({ "other/tasks/t.tick": script(`m${i}`) });
       expect((await world.run(command ?? `${how} t`)).code).toBe(0);
       for (let night = 0; night < 3; night++) {

@@ -163,7 +163,6 @@ test("no edit is lost without a reported conflict, and a second export changes n
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 10 }), async (steps) => {
       await using world = await DefinitionWorld.clustered();
-      world.services.transactions.services.mergesExports = true;
       const player = new Player(world);
       world.write({ "people/anna.yaml": "zone: UTC\n" });
       for (const { path, body, text = (v) => JSON.stringify(body(v)) } of Object.values(SUBJECTS))
@@ -171,6 +170,8 @@ test("no edit is lost without a reported conflict, and a second export changes n
       await player.run("apply DIR");
       // The model: the value on which both sides last agreed.
       const agreed = new Map(NAMES.map((name) => [name, "val1"]));
+      // The values that a file can be reset to: the applied one, and those that exports have replaced.
+      const earlier = new Map(NAMES.map((name) => [name, new Set(["val1"])]));
       for (const { action, names = [], value } of [...steps, { action: "export" }]) {
         // Deleting the file of the routes does not ask for their deletion.
         for (const name of action === "file" ? names : [])
@@ -182,6 +183,7 @@ test("no edit is lost without a reported conflict, and a second export changes n
             if (name === "alertmanager" && !player.inFile(name)) continue;
             expect([name, await player.onServer(name)]).toEqual([name, player.inFile(name)]);
             agreed.set(name, player.inFile(name));
+            earlier.set(name, new Set([player.inFile(name)].filter(Boolean)));
           }
         }
         if (action !== "export") continue;
@@ -201,9 +203,11 @@ test("no edit is lost without a reported conflict, and a second export changes n
             isConflict: conflicts.some((path) => path.startsWith(folder)),
           }).toEqual({
             name,
-            file: file === base ? server : file,
+            file: file === base || (server === base && earlier.get(name).has(file)) ? server : file,
             isConflict,
           });
+          if (player.inFile(name) !== file && (file || name === "rule"))
+            earlier.get(name).add(file);
           if (player.inFile(name) === server) agreed.set(name, server);
         }
         const files = player.snapshot();
@@ -215,11 +219,10 @@ test("no edit is lost without a reported conflict, and a second export changes n
   );
 });
 
-test("without merge-exports, a job that resets or deletes files gets the server's version, and a new edit is kept", async () => {
+test("a job that resets the files gets the server's version, and a new edit is kept", async () => {
   const night = fc.record({
     edited: fc.subarray(NAMES),
     value: fc.constantFrom("val1", "val2", "val3"),
-    deleted: fc.subarray(NAMES.filter((name) => name !== "rule")),
   });
   await fc.assert(
     fc.asyncProperty(
@@ -236,11 +239,12 @@ test("without merge-exports, a job that resets or deletes files gets the server'
         await player.export();
         const paths = (names) => names.flatMap((name) => player.pathsOf(name));
         const committed = Object.fromEntries(paths(NAMES).map((path) => [path, player.read(path)]));
-        for (const { edited, value, deleted } of nights) {
-          for (const name of edited) await player.editServer(name, value);
+        for (const { edited, value } of nights) {
+          // A further change of a definition whose file was reset would be a conflict.
+          for (const name of edited)
+            if ((await player.onServer(name)) === "val1") await player.editServer(name, value);
           for (const path of paths(NAMES)) world.remove(path);
           world.write(committed);
-          for (const path of paths(deleted)) world.remove(path);
           await player.export();
           for (const name of NAMES)
             expect([name, player.inFile(name)]).toEqual([name, await player.onServer(name)]);

@@ -215,7 +215,7 @@ test.each([
   const isConflict = path === "alertmanager.yml";
   for (const flags of ["", " -only *"])
     expect(await world.run(`export DIR/git${flags}`)).toMatchObject({
-      code: 0,
+      code: isConflict ? 3 : 0,
       ...(isConflict
         ? { err: expect.stringContaining(`conflict: ${path} was changed here`) }
         : { out: expect.stringContaining(`kept ${path}: it has changes`) }),
@@ -269,14 +269,11 @@ test("an export without secrets leaves another cluster's routes alone, unless it
   const copy = `${staging.directory}/copy`;
   await staging.run("export DIR/copy");
   expect(await production.run(`apply -strict -prune -yes ${copy}`)).toMatchObject({
-    code: 0,
+    code: 3,
     out: expect.stringContaining("created person staging"),
     err: expect.stringContaining("exported from another cluster"),
   });
   expect((await production.run(`apply -team web ${copy}/alertmanager.yml`)).code).toBe(3);
-  production.services.transactions.services.failsSkippedRoutes = false;
-  expect((await production.run(`apply ${copy}`)).code).toBe(0);
-  production.services.transactions.services.failsSkippedRoutes = true;
   expect((await production.run(`apply ${copy}`)).code).toBe(3);
   writeAt(production, { "git/alertmanager.yml": secretless("production") });
   await staging.run(`export ${production.directory}/git`);
@@ -454,7 +451,6 @@ test("an unapplied change in an exported file is kept, however old the file is",
 
 test("after route clear, export removes the routes and their templates, unless they are edited", async () => {
   await using world = await exported();
-  world.services.transactions.services.mergesExports = true;
   world.write({ "git/alertmanager.yml": UNAPPLIED });
   expect((await world.run("route clear")).code).toBe(0);
   expect((await world.run("export DIR/out")).out).toStartWith(

@@ -40,8 +40,6 @@ test("apply creates people first, then rotas in dependency order; a second run c
     code: 0,
   });
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
-  // The first export adds the start date to each rota.
-  expect((await world.run("export DIR")).out).toEndWith("4 definitions, 2 files written\n");
   expect((await world.run("export DIR")).out).toBe("4 definitions, 0 files written\n");
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
 });

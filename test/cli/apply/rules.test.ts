@@ -62,8 +62,6 @@ test("export keeps a rule whose task was changed beyond what a rule file can say
   const edited = tasks.get("node.Down")?.script.replace("|alert()", "|log()\n    |alert()");
   await tasks.update("node.Down", parseTaskChange({ script: edited }, language));
   await world.services.settle();
-  expect(await run(world, "export DIR")).toContain("node.Down differs from the server's task");
-  world.services.transactions.services.mergesExports = true;
   expect(await run(world, "export DIR")).toContain(
     "conflict: rules/node.yml: node.Down was changed on the server in a way that cannot be written",
   );

@@ -334,7 +334,14 @@ describe("three members that run each task twice", () => {
 
   test("an ID that another member has for a task of its own is refused, with the member's name", async () => {
     const own = cluster.at(2);
-    kapacitor(own, "define", "mine", "-tick", fileOf("mine.tick", script("o", "none")));
+    kapacitor(
+      own,
+      "define",
+      "mine",
+      "-tick",
+      fileOf("mine.tick", script("o", "none")),
+      "-cluster=false",
+    );
     const path = fileOf("mine2.tick", script("o", "none"));
     const { code, stderr } = cli(
       "kapacitor",
@@ -374,14 +381,14 @@ describe("a cluster that grows and shrinks", () => {
   test("alone it is a cluster of one; members that are added take part, and one that is removed stops", async () => {
     const a = cluster.at(0);
     define(a, "grows", script("g", "none"));
-    expect(await runners(a, "grows")).toEqual([a.id]);
+    expect(await task(a, "grows")).toMatchObject({ cluster: true, executing: true });
     const b = await cluster.startMember(1);
     cluster.join(b);
     expect(await placed([a, b], "grows")).toEqual([a.id, b.id].map(String).sort());
 
     const c = await cluster.startMember(2);
     const own = fileOf("grows.tick", script("own", "none"));
-    kapacitor(c, "define", "grows", "-tick", own);
+    kapacitor(c, "define", "grows", "-tick", own, "-cluster=false");
     cluster.join(c);
     await cluster.settled();
     expect(await placed([a, b], "grows")).toHaveLength(2);

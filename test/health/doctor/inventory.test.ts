@@ -121,7 +121,7 @@ test("what keeps settings from being shared", () => {
   expect(told({ sharing: { ...sharing, isReplicating: false, local: ["smtp"] } })).toEqual([]);
   const troubled = { isReplicating: false, local: ["smtp"], inactive: ["slack/ops"] };
   expect(told({ sharing: troubled }, {})).toEqual([
-    "b→b settings: [cluster] share-by-default is not set, so it does not get the configuration changes of other members",
+    "b→b settings: [cluster] share-by-default is off, so it does not get the configuration changes of other members",
     "all→all settings: configuration changes stay on one member, because cluster traffic is not encrypted",
     "a→a settings: its overrides of smtp are not shared",
     "a→a settings: the cluster's overrides of slack/ops are not in effect",

@@ -18,8 +18,14 @@ const CONFIG = /```toml \S+\n([^`]*)/
   .exec(readFileSync("docs/production.md", "utf8"))[1]
   .replace(/-file = .*/g, ' = "https://secret.example/of-enough-length"');
 
-function memberOf(name: string, { without = /$^/, store = new MemoryStore(), ...state } = {}) {
-  const { config } = loadConfig({ file: { path: "k.conf", text: CONFIG.replace(without, "") } });
+function memberOf(
+  name: string,
+  { without = /$^/, environment = {}, store = new MemoryStore(), ...state } = {},
+) {
+  const { config } = loadConfig({
+    file: { path: "k.conf", text: CONFIG.replace(without, "") },
+    environment,
+  });
   const running = { subscriptions: 1, hasPrometheusData: false, healthReceivers: 1, ...state };
   return { name, setup: setupInventory({ config, store, ...running }) };
 }
@@ -37,7 +43,7 @@ const [a, b] = [await backedUp(NOW - 6 * DAY_MS), memberOf("b")];
 test.each([
   [[], {}],
   [["tls on c"], { without: /https-enabled.*/ }],
-  [["sharing on c"], { without: /^defaults = .*/m }],
+  [["sharing on c"], { environment: { KAPACITOR_CLUSTER_SHARE_BY_DEFAULT: "false" } }],
   [["authentication on c"], { without: /auth-enabled.*/ }],
   [["authentication on c"], { without: /\[auth\][^[]*/ }],
   [["sign-on on c"], { without: /(?<=\[oidc\]\n).*/ }],

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { lastCopiesOn } from "#tasks/cluster/last-copies.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import { TaskCluster, type TaskMemberSite } from "#test/tasks/task-cluster.ts";
 import { createApp } from "../support/checked-app.ts";
@@ -223,5 +224,39 @@ describe("tasks of all members", () => {
     const { cluster } = await opened();
     const path = `/cluster/tasks?${"task=a&".repeat(201)}`;
     expect((await call(cluster.at(1), "GET", path)).status).toBe(400);
+  });
+});
+
+describe("the local tasks of another member", () => {
+  const script = `${good}|log()`;
+
+  test("are listed with their scripts, and keep that member from being removed", async () => {
+    const { cluster } = await opened();
+    await call(cluster.at(2), "POST", "/tasks", { id: "own", script, status: "enabled" });
+    await call(cluster.at(2), "POST", "/tasks", { id: "off", script });
+    const { json } = await call(cluster.at(1), "GET", "/cluster/definitions");
+    expect(json["members"]).toMatchObject([
+      {
+        "api-address": "host2:9092",
+        answered: true,
+        tasks: [{ id: "off" }, { id: "own", script }],
+      },
+      { "api-address": "host3:9092", answered: true, tasks: [] },
+    ]);
+    const removal = await call(cluster.at(1), "DELETE", `/cluster/members/${memberId(2)}`);
+    expect([removal.status, removal.text]).toEqual([
+      409,
+      expect.stringContaining("the tasks own;"),
+    ]);
+  });
+
+  test("are not the last copies if a third member runs them", async () => {
+    const { cluster } = await opened();
+    for (const n of [2, 3])
+      await call(cluster.at(n), "POST", "/tasks", { id: "own", script, status: "enabled" });
+    expect(await lastCopiesOn(memberId(2), cluster.at(1).services)).toBeUndefined();
+    await cluster.kill(3);
+    expect(await lastCopiesOn(memberId(2), cluster.at(1).services)).toEndWith("the tasks own");
+    expect(await lastCopiesOn(memberId(3), cluster.at(1).services)).toBeUndefined();
   });
 });
