@@ -27,8 +27,6 @@ export interface TestPorts
   readonly handlerKinds: readonly HandlerKind[];
   /** Queries the sources of `config` with the real clients. */
   readonly hasSources?: boolean;
-  /** Runs as if it had been started as `alertmanager`. */
-  readonly isAlertmanager?: boolean;
   readonly limits?: Partial<DeliveryLimits>;
   /** Announces the member's departure, and calls `handOver` meanwhile. */
   leave?(handOver: () => Promise<void>): Promise<void>;
@@ -59,7 +57,7 @@ export function wireMember(ports: TestPorts): WiredMember {
   const registry = new Registry(closers);
   const suspension = new Suspension({ store, log, clock });
   const base = {
-    run: { clock, random, alertmanager: ports.isAlertmanager ? {} : undefined },
+    run: { clock, random },
     certificates: new ServerCertificates(),
     log,
     store,

@@ -202,18 +202,15 @@ test("a notification that the receiver rejects is retried with a backoff until i
   expect(site.at(1200).received).toHaveLength(attempts + 1);
 });
 
-test.each([
-  ["is sent when the silence ends", false, 110, ["70 team -a", "120 team +a"]],
-  ["is dropped in Alertmanager mode", true, 600, ["610 team +a"]],
-])("a recovery during a silence %s", (_, isAlertmanager, second, later) => {
+test("a recovery during a silence is sent when the silence ends", () => {
   const routes = file({ route: "routes: [{repeat_interval: 4h}]" });
-  const site = new RoutedCluster(1, routes, 1, 0, [], { isAlertmanager });
+  const site = new RoutedCluster(1, routes);
   site.fire(a);
   const id = site.at(15).silence([{ name: "alertname", value: "a" }]);
   site.at(20).resolve(a);
   site.at(50).expire(id);
-  site.at(second).fire(a);
-  expect(site.at(700).lines()).toEqual(["10 team +a", ...later]);
+  site.at(110).fire(a);
+  expect(site.at(700).lines()).toEqual(["10 team +a", "70 team -a", "120 team +a"]);
 });
 
 test.each([

@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BINARY, freePort } from "#scripts/lab/lab.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
+import { untilMutedRecoveries } from "#test/alertmanager/muted-recoveries.ts";
 import {
   configOf,
   FLUSH_MS,
@@ -142,7 +143,6 @@ async function runBoth(
   stack.defer(theirs.close);
   const directory = mkdtempSync(join(tmpdir(), "differential-"));
   stack.defer(() => rmSync(directory, { recursive: true }));
-  // Only under this name does the daemon keep all of Alertmanager's behaviour.
   symlinkSync(BINARY, join(directory, "alertmanager"));
   const start = async (executable: string, receiver: string): Promise<string> => {
     const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
@@ -171,6 +171,16 @@ async function runBoth(
 const linesOf = (sent: Sent, seed: number) =>
   (sent.get(seed) ?? []).map(({ whole }) => whole).sort();
 
+/** Whole notifications, or only the recorded lines if Alertmanager has dropped a muted recovery. */
+function linesToCompare(ours: Sent, theirs: Sent, scenario: Scenario): string[][] {
+  const [mine, other] = [ours, theirs].map((sent) =>
+    (sent.get(scenario.seed) ?? []).flatMap(({ recorded }) => recorded ?? []),
+  );
+  const shortened = untilMutedRecoveries(mine, other, scenario);
+  if (shortened[0].length < mine.length) return shortened;
+  return [ours, theirs].map((sent) => linesOf(sent, scenario.seed));
+}
+
 /** Returns the lines of the recording. */
 async function compare(program: string, scenarioFor: (seed: number) => Scenario) {
   let left = SEEDS;
@@ -182,7 +192,7 @@ async function compare(program: string, scenarioFor: (seed: number) => Scenario)
       const seeds = left.slice(i, i + SEEDS_AT_ONCE);
       const { ours, theirs } = await runBoth(program, seeds.map(scenarioFor));
       for (const seed of seeds) {
-        const [got, wanted] = [linesOf(ours, seed), linesOf(theirs, seed)];
+        const [got, wanted] = linesToCompare(ours, theirs, scenarioFor(seed));
         if (attempt === ATTEMPTS) expect({ seed, sent: got }).toEqual({ seed, sent: wanted });
         if (!Bun.deepEquals(got, wanted)) {
           differing.push(seed);

@@ -36,7 +36,6 @@ export interface ServerDeps {
   readonly config?: DaemonConfig;
   /** False leaves out the self-monitoring that `config` implies. */
   readonly isMonitored?: boolean;
-  readonly isAlertmanager?: boolean;
   readonly settings?: Partial<ClusterSettings>;
   /** The databases that Kafka feeds. */
   readonly partitioned?: readonly Dbrp[];
@@ -95,7 +94,6 @@ export class Server implements Program {
       hostname: `m${member.index}`,
       membership,
       rpc: membership.rpc,
-      isAlertmanager: deps.isAlertmanager,
       settings: deps.settings,
       leave: (handOver) => membership.leave(handOver),
       canConnect: deps.canConnect,
