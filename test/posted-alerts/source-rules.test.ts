@@ -315,6 +315,11 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
     const start = 1.7e9 + site.second;
     let pages = 0;
     for (const request of requests) {
+      // A number is a pause in seconds.
+      if (typeof request === "number") {
+        pages += site.pagesAfter(request);
+        continue;
+      }
       site.post(
         [request].flat().map(({ up, second, severity = "critical", at = `${start + second}` }) => {
           return { up, at, severity };
@@ -329,8 +334,20 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
   const history = [down(-60), up(-42 * DAY), down(-43 * DAY)];
   test.each([
     ["a list of past events, newest first", [up(-42 * DAY), history, history], 1, "firing"],
+    ["past events after a pause", [down(-60), 400, down(-2 * HOUR), up(-HOUR)], 2, "firing"],
+    ["a late retry within five minutes", [down(-60), up(0), 200, down(-30)], 1, "resolved"],
+    ["an outage after the clock was set back", [down(-60), up(0), 400, down(-HOUR)], 2, "firing"],
+    ["its recovery", [down(-60), up(0), 400, down(-HOUR), up(20 - HOUR)], 2, "resolved"],
+    ["an outage after an ignored recovery", [down(0), up(-HOUR), down(30)], 2, "firing"],
+    [
+      "an outage with the wrong clock after an ignored recovery, which is then repeated",
+      [down(0), up(-HOUR), 400, down(400 - HOUR), 400, down(800 - HOUR)],
+      2,
+      "firing",
+    ],
     ["a list of past events, oldest first", [history.toReversed()], 1, "firing"],
-    ["past events, one in each request", [...history, up(-43 * DAY + 60)], 1, "firing"],
+    // The second outage follows an ignored recovery, so it may be from a clock that was reset.
+    ["past events, one in each request", [...history, up(-43 * DAY + 60)], 2, "firing"],
     ["a list with a warning after a critical message", [[down(-20), warn(-10)]], 1, "firing"],
     ["a list with a warning after an outage", [[down(-30), up(-20), warn(-10)]], 0, "firing"],
     ["a list whose outage ended long ago", [history.slice(1)], 0, "resolved"],

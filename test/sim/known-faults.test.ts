@@ -48,6 +48,8 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "a snoozed event without recoveries pages early",
     "paging/stories 300020",
     [
+      // All three people were paged during the snooze, so nobody is left when it ends.
+      "hearOpenAlert: nobody has heard of alpha at 508.0",
       "escalateAcrossRelapses: chris lacks alpha at 508.0",
       "escalateAlert: chris lacks alpha at 508.0",
       "pageOnlyOpenAlerts: chris got alpha at 117.0",
@@ -151,20 +153,24 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
       "0 lost, 2 false: total-total2 b",
     ],
   ],
-  [
-    "a script's handler gets an extra recovery of a moved host",
-    "reference/moves 31180115 --members 2",
-    ["0 lost, 1 false: elapsed0-inline b"],
-  ],
-  [
-    "a member that is cut off retries an old level after the recovery",
-    "histories/partitioned 129384147",
-    ["last word: changes-4 c: the receiver has 2, the alert is 0"],
-  ],
 ];
 
 test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {
   const command = [process.execPath, `${import.meta.dir}/main.ts`, ...replay.split(" ")];
   const output = await Bun.spawn(command).stdout.text();
   expect(output.match(/(?<=^Violates ).*/gm)).toEqual(violations);
+});
+
+test("a receiver ends at the alert's level although a member that is cut off retries an old one", async () => {
+  const command = [
+    process.execPath,
+    `${import.meta.dir}/main.ts`,
+    "histories/partitioned",
+    "129384147",
+  ];
+  const child = Bun.spawn(command);
+  expect([(await child.stdout.text()).match(/^Violates .*/gm), await child.exited]).toEqual([
+    null,
+    0,
+  ]);
 });

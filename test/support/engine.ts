@@ -55,7 +55,6 @@ export interface TestEngineOptions {
   readonly name?: string;
   readonly takesBatches?: boolean;
   readonly isReplay?: boolean;
-  readonly comparesHosts?: boolean;
   readonly reportsStaleData?: boolean;
   readonly deadman?: DeadmanSettings;
   isUpgraded?(): boolean;
@@ -85,7 +84,6 @@ export class TestEngine {
       periods: options.periods,
       isUpgraded: () => options.isUpgraded?.() ?? true,
       reportsStaleData: options.reportsStaleData === true,
-      comparesHosts: options.comparesHosts === true,
       zoneOffsetMs: (ms) => options.zoneOffsetMs?.(ms) ?? 0,
       taskFailed: (task, error) => {
         this.failed.push({ task, error });

@@ -10,6 +10,7 @@ import type { Time } from "#lib/time.ts";
 import type { Row } from "#model/result.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
 import type { Escalating } from "../escalation/escalating.ts";
+import type { PageSteps } from "../escalation/page-steps.ts";
 import type { StoredDefinition } from "../handlers/stored-definition.ts";
 import type { Level } from "../level.ts";
 import type { GroupNotification } from "./group-notification.ts";
@@ -155,6 +156,8 @@ interface SingleEventFields extends EventFields {
   readonly caughtUpFor?: "programs" | "people" | "delayed" | "nobody";
   /** No handler, global receiver or later node takes the alert. See `untaken-alerts.ts`. */
   readonly isUntaken?: true;
+  /** In a manual page to a receiver, which a later edit of the routes must not stop. */
+  readonly pageSteps?: PageSteps;
   /** The duration of the longest incident that a summary reports, or that a firing alert has had. */
   readonly lastedMs?: number;
   /** In a summary: the known incident that the missed periods extend, and its whole duration. */
@@ -239,6 +242,8 @@ export interface EventState {
   /** See `RaisedEvent`. */
   readonly isUntaken?: true;
   /** See `RaisedEvent`. */
+  readonly pageSteps?: PageSteps;
+  /** See `RaisedEvent`. */
   readonly escalating?: Escalating;
   /** The alert's latest incident. Absent if there is none, or if it begins with this event. */
   readonly incident?: Incident;
@@ -276,6 +281,7 @@ export function stateOf(event: SingleEvent, incident?: Incident): EventState {
   if (event.category !== "") state.category = event.category;
   if (dataTime !== undefined) state.dataTime = dataTime;
   if (hasNoRecoveries(event)) state.noRecoveries = true;
+  if (event.pageSteps !== undefined) state.pageSteps = event.pageSteps;
   if (event.isUntaken) state.isUntaken = true;
   if (event.escalating !== undefined) state.escalating = event.escalating;
   if (raisedAt !== undefined && raisedBy !== undefined) {

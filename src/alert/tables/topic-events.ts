@@ -11,6 +11,7 @@ import { fromBigInt } from "#lib/int64.ts";
 import { nanosText } from "#lib/time.ts";
 import { jsonCodec } from "#storage/store.ts";
 import { EscalatingSchema } from "../escalation/escalating.ts";
+import { PageSteps } from "../escalation/page-steps.ts";
 import type { EventState } from "../events/event.ts";
 import { AnnotationsSchema, ExpirySchema, LevelSchema, OriginsSchema, Tags } from "../schemas.ts";
 import { encodeIncident, IncidentSchema } from "./incident-text.ts";
@@ -42,6 +43,7 @@ const Row = Type.Object({
   category: Type.Optional(Text),
   noRecoveries: Marker,
   isUntaken: Marker,
+  pageSteps: Type.Optional(PageSteps),
   escalating: Type.Optional(EscalatingSchema),
   incident: Type.Optional(IncidentSchema),
   origins: Type.Optional(OriginsSchema),
@@ -79,6 +81,7 @@ export function encodeTopicEvent({ topic, state, resolvedAtMs }: TopicEvent) {
     category: state.category,
     noRecoveries: state.noRecoveries,
     isUntaken: state.isUntaken,
+    pageSteps: state.pageSteps,
     escalating: state.escalating,
     incident: state.incident && encodeIncident(state.incident),
     origins: state.origins,

@@ -8,7 +8,13 @@
 
 import type { EscalationPolicy, StepMethod } from "#alert/escalation/escalation-policy.ts";
 import { withRecoveries } from "#alert/escalation/escalation-properties.ts";
-import { type AlertEvent, type EventState, eventOf, RULES_TOPIC } from "#alert/events/event.ts";
+import {
+  type AlertEvent,
+  type EventState,
+  eventOf,
+  type RaisedEvent,
+  RULES_TOPIC,
+} from "#alert/events/event.ts";
 import { type HandlerSpec, type OnCall, sendingOf } from "#alert/handlers/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handlers/handler-kinds.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
@@ -33,7 +39,7 @@ import type { Attaching } from "../receivers/handler-registry.ts";
 import { Bundles } from "./bundles.ts";
 import { Chain, type Contact } from "./chain.ts";
 import { fallbackKind, relayKind } from "./relay.ts";
-import { type PageHandler, pageHandlersOf } from "./rota-pages.ts";
+import { type PageHandler, pageHandlersOf, stepsOfReceiver } from "./rota-pages.ts";
 
 export interface OnCallHandlersDeps extends Attaching {
   readonly records: Pick<NotificationLog, "all" | "logOf" | "of">;
@@ -105,6 +111,13 @@ export class OnCallHandlers {
     }
     syncAll();
     this.preparePages();
+  }
+
+  /** Adds the steps of its receiver to a manual page. */
+  withPageSteps(event: RaisedEvent): RaisedEvent {
+    const sources = this.#topics.get(RULES_TOPIC)?.values() ?? [];
+    const pageSteps = stepsOfReceiver(event.tags["receiver"], sources);
+    return pageSteps.length === 0 ? event : { ...event, pageSteps };
   }
 
   /** Attaches the handlers of manual pages, or updates them after an edit of their receivers. */

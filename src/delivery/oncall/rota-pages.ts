@@ -3,6 +3,7 @@
  * routed, so a page reaches only the steps and the fallback, and is never grouped or inhibited.
  */
 
+import type { PageSteps } from "#alert/escalation/page-steps.ts";
 import type { EventState } from "#alert/events/event.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import type { CheckedHandler } from "#alert/handlers/handler-kinds.ts";
@@ -24,8 +25,23 @@ interface Source {
 }
 
 /** `sources` are the on-call handlers of the topic `prometheus`, which has those of all routes. */
+export function stepsOfReceiver(name: string | undefined, sources: Iterable<Source>): PageSteps {
+  return [...sources].flatMap(({ checked: { routed }, spec: { id, options, repeat } }) => {
+    if (routed === undefined || recipientName(id, new Map()) !== name) return [];
+    const { fallbacks, pages } = routed;
+    const repeats = repeat !== undefined && pages?.hasOwnRepeat !== false;
+    return {
+      id,
+      options: options ?? {},
+      ...(repeats && { repeat }),
+      ...(fallbacks && { fallbacks }),
+    };
+  });
+}
+
+/** A page follows the edits of its receiver. Once that is gone, it has the steps that it was sent with. */
 export function pageHandlersOf(
-  { id, tags = {} }: Pick<EventState, "id" | "tags">,
+  { id, pageSteps = [], tags = {} }: Pick<EventState, "id" | "pageSteps" | "tags">,
   sources: Iterable<Source>,
 ): readonly PageHandler[] {
   if (!id.startsWith(ROTA_PAGE_PREFIX)) return [];
@@ -40,17 +56,11 @@ export function pageHandlersOf(
     const options = { rota: name, next: `${PAGE_NEXT_MS}ms` };
     return [{ spec: { ...common, id: `@rota.${name}`, options }, match, fallbacks: undefined }];
   }
-  return [...sources].flatMap(({ checked: { routed }, spec }) => {
-    if (routed === undefined || recipientName(spec.id, new Map()) !== name) return [];
-    const repeat = spec.repeat !== undefined &&
-      routed.pages?.hasOwnRepeat !== false && { repeat: spec.repeat };
+  const current = stepsOfReceiver(name, sources);
+  return (current.length > 0 ? current : pageSteps).map(({ fallbacks, id, ...own }) => ({
     // With a slash, it would count as the handler of a route.
-    const own = {
-      ...common,
-      ...repeat,
-      id: `@receiver.${spec.id.replaceAll("/", "~")}`,
-      options: spec.options,
-    };
-    return { spec: own, match, fallbacks: routed.fallbacks };
-  });
+    spec: { ...common, ...own, id: `@receiver.${id.replaceAll("/", "~")}` },
+    match,
+    fallbacks,
+  }));
 }

@@ -13,7 +13,7 @@ export const exceededLimits: HealthCheck = {
     {
       id: "task:ID:limit",
       fires:
-        "A rule produces more alerts than its `limit` allows, so Kapacitor ignores the rule's result. The health alert is critical if any ignored alert is critical. The rule's static labels, such as `team`, are copied to the health alert. The labels are left out if they would keep the health alert from reaching any receiver. The health alert's `alertname` is `kapacitor-task`. If the `team` label comes from the data, each affected team also gets the health alert `task:ID:TEAM:limit`. The alert `task:ID:limit` requires the setting `report-exceeded-limits`. Without that setting, Kapacitor raises `task:ID` instead.",
+        "A rule produces more alerts than its `limit` allows, so Kapacitor ignores the rule's result. The health alert is critical if any ignored alert is critical. The rule's static labels, such as `team`, are copied to the health alert. The labels are left out if they would keep the health alert from reaching any receiver. The health alert's `alertname` is `kapacitor-task`. If the `team` label comes from the data, each affected team also gets the health alert `task:ID:TEAM:limit`.",
       advice: "look at the rule's result, and raise its limit if so many alerts are expected",
     },
   ],

@@ -5,6 +5,7 @@
 
 import { type Static, type TObject, type TSchema, Type } from "@sinclair/typebox";
 import { EscalatingSchema } from "#alert/escalation/escalating.ts";
+import { PageSteps } from "#alert/escalation/page-steps.ts";
 import type { EventState } from "#alert/events/event.ts";
 import type { TopicInfo } from "#alert/ports.ts";
 import {
@@ -80,6 +81,9 @@ export function encodeExtras(states: readonly EventState[]): Wire<TObject<typeof
     ...(states.some(({ isUntaken }) => isUntaken)
       ? { untaken: states.map(({ isUntaken }) => isUntaken ?? 0) }
       : {}),
+    ...(states.some(({ pageSteps }) => pageSteps)
+      ? { pageSteps: states.map(({ pageSteps }) => pageSteps ?? 0) }
+      : {}),
     ...(states.some(({ escalating }) => escalating)
       ? { escalating: states.map((s) => s.escalating ?? 0) }
       : {}),
@@ -111,6 +115,7 @@ const EXTRAS = {
   raised: extra(tuple({ raisedAt: Count, raisedBy: MemberSchema }), (raised) => raised),
   noRecoveries: extra(Unknown, (flag) => (flag === true ? { noRecoveries: true } : {})),
   untaken: extra(Type.Literal(true), (isUntaken) => ({ isUntaken })),
+  pageSteps: extra(PageSteps, (pageSteps) => ({ pageSteps })),
   escalating: extra(EscalatingSchema, (escalating) => ({ escalating })),
   expiries: extra(ExpirySchema, (expiry) => ({ expiry })),
   fields: extra(AnnotationsSchema, (fields) => ({ fields })),

@@ -2,15 +2,13 @@
 
 import { expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
-import { silentHostAdvisories } from "#apply/advice/missed-page-advisories.ts";
-import { tickLanguage } from "#tasks/tick-language.ts";
 import { TestEngine } from "#test/support/engine.ts";
 
 const script = (mode, tags = "'host'") =>
   `stream|from().groupBy(${tags})|alert().id('{{ index .Tags "host" }}').crit(lambda: "v" > 1).missingData('${mode}', 60s).stateChangesOnly().topic('x')`;
 
-function start(mode, comparesHosts = true) {
-  const t = new TestEngine({ comparesHosts, start: { ms: 1e9, ns: 0 } });
+function start(mode) {
+  const t = new TestEngine({ start: { ms: 1e9, ns: 0 } });
   t.start("t", script(mode));
   const write = (host, agoMs = 0, value = 0) =>
     t.write(`m,host=${host} v=${value} ${(t.clock.now().ms - agoMs) * 1e6}`);
@@ -33,12 +31,6 @@ test("a host that stops while another reports fires, and resolves when it return
   expect(await report(10, { a: 0, b: 0 })).toEqual(["b OK"]);
 });
 
-test("without compare-hosts, it does not fire", async () => {
-  const { report } = start("fire", false);
-  await report(60, { a: 0, b: 0 });
-  expect(await report(300, { a: 0 })).toEqual([]);
-});
-
 test("other hosts never resolve the alert of a host that stops", async () => {
   const { report, write } = start("resolve");
   await write("b", 0, 5);
@@ -57,16 +49,4 @@ test("wrong clocks, and backlogs that arrive one after another, fire nothing", a
   for (const host of ["a", "b"])
     for (let agoMs = 590_000; agoMs >= 0; agoMs -= 10_000) await fleet.write(host, agoMs);
   expect(await fleet.report(60, { a: 0, b: 0 })).toEqual([]);
-});
-
-test("apply advises a deadman only where the rule cannot fire", () => {
-  const language = tickLanguage(new TestEngine().environment);
-  const advise = (text, comparesHosts) =>
-    silentHostAdvisories(
-      { tasks: [{ id: "t", script: text, vars: {} }] },
-      { language, comparesHosts },
-    );
-  expect(advise(script("fire"), false)).toEqual([expect.stringContaining("add a deadman")]);
-  expect(advise(script("fire"), true)).toEqual([]);
-  expect(advise(script("fire", "'host', 'path'"), false)).toEqual([]);
 });

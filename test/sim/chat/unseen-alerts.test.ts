@@ -1,6 +1,6 @@
 /** A response does not cover an alert that nobody has seen, so that alert still pages. */
 
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { repeats } from "#test/support/tier.ts";
 import { ChatSite, TOPIC } from "./chat-site.ts";
@@ -235,24 +235,39 @@ test.each(
   60_000,
 );
 
-test.each(repeats(["one server", "three members"]))(
-  "a link covers an alert that only a channel has got, before its own group inhibited it (%s)",
-  async (setup) => {
-    const routes = MUTING_ROUTES.replace("[alertname]", "[site]")
-      .replace("alertname = disk], receiver", "host =~ db.], receiver")
-      .replace("next: 3m", "after: 5m");
-    using site = new ChatSite(1, setup === "three members" ? 3 : 1, routes);
-    site.raise("disk", CRITICAL, ...hosts(3));
-    await site.pass(10_000);
-    site.raise("outage", CRITICAL, "db2");
-    site.raise("outage", CRITICAL, "db3");
-    site.raise("disk", CRITICAL, "db3");
-    await site.pass(40_000);
-    expect(site.mutedUnsent()).toEqual(["disk-db3"]);
-    if (setup !== "one server") return;
-    // The trace is only in memory, and an alert counts as unsent if nobody knows.
-    await site.restart(0);
-    expect(site.mutedUnsent()).toEqual(["disk-db2", "disk-db3"]);
+describe.each(repeats([1, 3]))(
+  "an alert that only a channel got before its inhibition (%d)",
+  (n) => {
+    async function inhibitedAfterChannel(routes) {
+      const site = new ChatSite(
+        1,
+        n,
+        routes
+          .replace("[alertname]", "[site]")
+          .replace("alertname = disk], receiver", "host =~ db.], receiver"),
+      );
+      site.raise("disk", CRITICAL, ...hosts(3));
+      await site.pass(10_000);
+      site.raise("outage", CRITICAL, "db2");
+      site.raise("outage", CRITICAL, "db3");
+      site.raise("disk", CRITICAL, "db3");
+      await site.pass(40_000);
+      return site;
+    }
+
+    test("is skipped if a rota would page for it", async () => {
+      using site = await inhibitedAfterChannel(MUTING_ROUTES.replace("next: 3m", "after: 5m"));
+      expect(site.mutedUnsent()).toEqual(["disk-db2", "disk-db3"]);
+    });
+
+    test("is covered if it has no pager", async () => {
+      using site = await inhibitedAfterChannel(MUTING_ROUTES.replace(/ +rota_configs.*\n/, ""));
+      expect(site.mutedUnsent()).toEqual(["disk-db3"]);
+      if (n > 1) return;
+      // The trace is only in memory, and an alert counts as unsent if nobody knows.
+      await site.restart(0);
+      expect(site.mutedUnsent()).toEqual(["disk-db2", "disk-db3"]);
+    });
   },
 );
 

@@ -84,6 +84,17 @@ export const EXCEPTIONS = [
     },
   },
   {
+    name: "A message waits while the only server is down",
+    delays: (history, { at }) =>
+      history
+        .stepsIn(["down"], 0, Infinity)
+        .reduce(
+          (due, { at: from, upAt }) =>
+            from < due + TOLERANCE ? Math.max(due, upAt + TAKEOVER + GROUP_INTERVAL) : due,
+          at,
+        ),
+  },
+  {
     name: "A message waits for a restart or a takeover",
     delays: (history, { at }) =>
       history
@@ -381,17 +392,5 @@ export const EXCEPTIONS = [
             hosts.some((host) => stop.at > alertAt(history, host, from).firedAt) &&
             history.stepsIn(["rename", "correct"], all[i - 1].at, stop.at).length > 1,
         ),
-  },
-  {
-    name: "Known fault: a fallback that is removed and restored can miss an alert that returns",
-    rules: [...ESCALATE, "ringWhileOpen"],
-    excuses(history, { from, hosts, to }) {
-      const [removed, restored] = history.stepsIn(["fallback"], 0, from).slice(-2);
-      if (isPerson(to) || to === "direct" || !(restored?.at - removed?.at >= 600)) return false;
-      return hosts.some((host) => {
-        const { firedAt, round } = alertAt(history, host, from);
-        return firedAt > round && history.wasPaged(to, [host], round, removed.at);
-      });
-    },
   },
 ];

@@ -29,6 +29,12 @@ export class History {
     this.outage = begin && { ...begin, until: timeOf("heal"), lostAt: timeOf("lose") };
   }
 
+  /** The people and fallbacks that have got any message. `direct` belongs to no rota. */
+  get recipients() {
+    const all = new Set([...this.messages, ...this.alarms].map(({ to }) => to));
+    return [...all].filter((to) => to !== "direct");
+  }
+
   /** True for the person of the rota with `after`, who has no turn in the first rota's escalation. */
   isDelayed(to) {
     return this.setup.after > 0 && to === MANAGER;

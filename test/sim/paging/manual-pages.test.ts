@@ -24,16 +24,16 @@ const TARGETS = [
 ];
 
 /** Nothing may reach `direct`. */
-function saveRoutes(site, group) {
+function saveRoutes(site, group, suffix = "") {
   const service = (path) =>
     `pagerduty_configs: [{url: "http://127.0.0.1/${path}", routing_key: k}]`;
   const text = `route: {receiver: direct, group_wait: 5s, group_interval: 30s,
-  routes: [{matchers: [team = ops], receiver: pager}, {matchers: [team = leads], receiver: leads}]}
+  routes: [{matchers: [team = ops], receiver: pager${suffix}}, {matchers: [team = leads], receiver: leads${suffix}}]}
 receivers:
 - {name: direct, ${service("direct")}}
 - {name: last, ${service("pagerduty")}}
-- {name: pager, ${service("direct")}, rota_configs: [{rota: ops, next: ${NEXT}s, otherwise: last, group: ${group}}]}
-- {name: leads, rota_configs: [{steps: [{people: emil, wait: ${NEXT}s}, {people: dana}]}]}`;
+- {name: pager${suffix}, ${service("direct")}, rota_configs: [{rota: ops, next: ${NEXT}s, otherwise: last, group: ${group}}]}
+- {name: leads${suffix}, rota_configs: [{steps: [{people: emil, wait: ${NEXT}s}, {people: dana}]}]}`;
   const source = { file: "alertmanager.yml", text, templates: [] };
   expect(site.call(({ cluster }) => cluster.routes.save(source, true))).toBeUndefined();
 }
@@ -46,7 +46,10 @@ function caseOf(seed) {
     members: pick([1, 1, 3]),
     group: pick([true, false]),
     actions: [
-      { at: pick([10, 100, 220, 410]), kind: pick(["restart", "kill", "edit", "other"]) },
+      {
+        at: pick([10, 100, 220, 410]),
+        kind: pick(["restart", "kill", "edit", "rename", "leave", "other"]),
+      },
       {
         at: pick([50, 260, 460, 1_000]),
         kind: pick(["none", "ack", "end", "snooze", "morning", "silence"]),
@@ -62,6 +65,15 @@ async function act(site, kind, event, group) {
   const alerts = [{ topic: TOPIC, event }];
   if (kind === "restart" || kind === "kill") await site.stop(TOPIC, kind === "kill");
   if (kind === "edit") saveRoutes(site, !group);
+  if (kind === "rename") {
+    saveRoutes(site, group, "-renamed");
+    await site.stop(TOPIC, false);
+  }
+  // The sender's time off begins.
+  if (kind === "leave") {
+    const olga = { id: "olga", zone: "UTC", away: ["2023-11-14/2023-11-16"] };
+    expect(site.call(({ cluster }) => cluster.oncall.savePerson(olga)).kind).toBe("done");
+  }
   if (kind === "other")
     await site.request("oncall/pages", { rota: "ops", message: "bravo is 97", user: "olga" });
   if (kind === "end") await site.request("alerts/ends", { alerts, user: "olga" });
@@ -97,6 +109,7 @@ test.each(repeats(seeds(40, 400), 15))(
       site.call(({ cluster }) =>
         cluster.oncall.saveRota({ id, zone: "UTC", people, turn: "weekly" }),
       );
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id: "olga", zone: "UTC" }));
     saveRoutes(site, group);
     await site.begin();
     const { event } = JSON.parse(

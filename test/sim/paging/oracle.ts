@@ -10,6 +10,7 @@ import * as escalate from "./rules/escalate.ts";
 import * as finish from "./rules/finish.ts";
 import * as giveTime from "./rules/give-time.ts";
 import * as health from "./rules/health.ts";
+import * as hear from "./rules/hear.ts";
 import * as pagers from "./rules/pagers.ts";
 import * as respond from "./rules/respond.ts";
 import * as stayQuiet from "./rules/stay-quiet.ts";
@@ -17,6 +18,7 @@ import * as truth from "./rules/truth.ts";
 import { GROUP_WAIT } from "./story.ts";
 
 const RULES = [
+  hear,
   escalate,
   giveTime,
   delay,
@@ -80,7 +82,9 @@ function check(history, exceptions) {
     );
     return exception !== undefined && applied.add(exception);
   };
-  const violations = RULES.flatMap((rule) =>
+  // The other rules know neither an escalation of one person nor a long downtime.
+  const rules = history.setup.policy === "alone" ? Object.values(hear) : RULES;
+  const violations = rules.flatMap((rule) =>
     [...rule(history, limits)]
       .filter((violation) => !isExcused(rule.name, violation))
       .map(({ at, hosts = [], problem, to = "" }) =>

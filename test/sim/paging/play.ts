@@ -7,6 +7,7 @@ import { Site, TWILIO_TOKEN } from "./site.ts";
 import {
   ACK_DURATION,
   CLOCKS,
+  DOWNTIME,
   edited,
   GROUP_INTERVAL,
   GROUP_WAIT,
@@ -28,6 +29,7 @@ function routesOf({ after, name = "pager", ...setup }) {
   const { fallback, group, health, isReversed, policy, route, source } = setup;
   const rota = `rota: ops, next: ${NEXT}s`;
   const steps = {
+    alone: "rota: ops",
     short: rota,
     steps: `steps: [{${rota}}]`,
     longer: `steps: [{${rota}}, {people: emil, wait: ${NEXT}s}]`,
@@ -234,6 +236,8 @@ class Player {
       case "restart":
       case "kill":
         return site.stop((await this.#alerts())[0]?.topic ?? "prometheus", kind === "kill");
+      case "down":
+        return site.stayDown(DOWNTIME);
       case "finish":
         return this.#finish();
       default:

@@ -6,6 +6,7 @@ import { play } from "./play.ts";
 import {
   delayedStoryOf,
   formatStory,
+  loneStoryOf,
   misledStoryOf,
   parseStory,
   storyOf,
@@ -15,6 +16,7 @@ import {
 export const PAGING_PLANS: readonly SimPlan[] = [
   simPlan("stories", storyOf, "Nine actions in an incident, against the rules of paging"),
   simPlan("delayed", delayedStoryOf, "The same with a second rota that has `after`"),
+  simPlan("lone", loneStoryOf, "An escalation of one person, and a server that stays down"),
   simPlan("misled", misledStoryOf, "The same with a wrong clock or a restored disk"),
 ];
 
@@ -54,7 +56,8 @@ async function shrink(story, rule) {
   for (let i = story.actions.length - 1; i >= 0; i--)
     await attempt({ ...smallest, actions: smallest.actions.toSpliced(i, 1) });
   for (const key of ["route", "policy", "fallback", "caller", "alarms"])
-    await attempt({ ...smallest, setup: { ...smallest.setup, [key]: TUTORIAL[key] } });
+    if (smallest.setup[key] !== "alone")
+      await attempt({ ...smallest, setup: { ...smallest.setup, [key]: TUTORIAL[key] } });
   return smallest;
 }
 

@@ -246,6 +246,15 @@ export class Site {
     while (this.sim.ready().length < members.length) await this.until(this.now + 0.1);
   }
 
+  async stayDown(seconds: number) {
+    const { members } = this.sim;
+    for (const member of members) member.crash(false);
+    await this.until(this.now + seconds);
+    for (const member of members) member.start();
+    while (this.sim.ready().length < members.length) await this.until(this.now + 0.1);
+    return { upAt: this.now };
+  }
+
   [Symbol.dispose]() {
     this.#fetch.mockRestore();
     for (const member of this.sim.members) member.crash(false);

@@ -11,6 +11,7 @@ import {
   AFTER,
   delayedStoryOf,
   KINDS,
+  loneStoryOf,
   MANAGER,
   misledStoryOf,
   NEXT,
@@ -31,6 +32,14 @@ test.each(repeats(seeds(200, ALL_SEEDS), 50))(
   async (seed) => {
     const story = storyOf(seed);
     expect(counts.check(story, await play(story))).toEqual(KNOWN_SEEDS[seed] ?? []);
+  },
+);
+
+test.each(repeats(seeds(60, 300), 20))(
+  "every open alert is heard, although only one person escalates or the server stays down (seed %i)",
+  async (seed) => {
+    const story = loneStoryOf(seed);
+    expect(violationsOf(story, await play(story))).toEqual([]);
   },
 );
 

@@ -6,6 +6,9 @@ export const [GROUP_WAIT, GROUP_INTERVAL, NEXT, ACK_DURATION] = [5, 30, 180, 400
 /** The only person of a second rota, which a setup with `after` has, and that rota's delay. */
 export const [MANAGER, AFTER] = ["emil", 450];
 
+/** Longer than a snooze, and than five minutes after the end of one. */
+export const DOWNTIME = 800;
+
 export const HOSTS = ["alpha", "bravo", "delta"];
 /** The host whose points arrive as a backlog. */
 export const LATE_HOST = "echo";
@@ -198,6 +201,23 @@ export function delayedStoryOf(seed) {
   return { setup, actions };
 }
 
+/** A rota has no `next` and no fallback, and its server can be down while a snooze or silence ends. */
+export function loneStoryOf(seed) {
+  const pick = pickerOf(`lone ${seed}`);
+  const setup = { ...TUTORIAL, policy: "alone", group: pick([true, false]) };
+  const themes = ["ack unack", "snooze down", "snooze unack", "button down", "silence", "ok crit"];
+  const others = ["crit", "handoff", "restart", "inhibit", "correct", "rename"];
+  const kinds = ["crit", ...[pick(themes), pick(others), pick(themes)].join(" ").split(" ")];
+  let at = 0;
+  const actions = kinds.map((kind, i) => {
+    // A button's silence lasts two hours.
+    if (kind === "down" && kinds[i - 1] === "button") at += 7_100;
+    else if (i > 0) at += pick([8, 42, 170, 320, 610]) + (kinds[i - 1] === "down" ? DOWNTIME : 0);
+    return { at, kind, host: kind === "crit" && i > 0 ? pick(HOSTS) : HOSTS[0] };
+  });
+  return { setup, actions };
+}
+
 /** One member of three gets a wrong clock during an incident, or its disk is restored days after one. */
 export function misledStoryOf(seed) {
   const pick = pickerOf(`misled ${seed}`);
@@ -283,7 +303,9 @@ export const TUTORIAL = {
 export function edited(setup, { at, kind }) {
   const edits = {
     steps: {
-      policy: { short: "steps", steps: "longer", longer: "short", loop: "loop" }[setup.policy],
+      policy: { alone: "alone", short: "steps", steps: "longer", longer: "short", loop: "loop" }[
+        setup.policy
+      ],
     },
     fallback: { fallback: setup.fallback === "pagerduty" ? "hook" : "pagerduty" },
     rename: { name: `pager${at}` },
