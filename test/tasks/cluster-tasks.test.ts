@@ -410,6 +410,22 @@ describe("templates of cluster tasks", () => {
     expect(cluster.where("a")).toHaveLength(2);
   });
 
+  test("one that is created again changes its former tasks only with its next update", async () => {
+    const cluster = await withTemplate();
+    const scripts = () => rows(cluster).map((row) => row?.script);
+    const [second, third] = [`${script}|log()`, `${script}|log()|log()`];
+    await cluster.at(1).templates.delete("tm");
+    await cluster.wait(1_000);
+    const site = cluster.at(1);
+    await site.templates.create(template({ id: "tm", script: second }));
+    await define(site, { id: "b", script: undefined, "template-id": "tm", dbrps, vars });
+    await cluster.wait(1_000);
+    expect(scripts()).toEqual([script, script, script]);
+    await site.templates.update("tm", template({ script: third }));
+    await cluster.settle();
+    expect(scripts()).toEqual([third, third, third]);
+  });
+
   test("a renamed one keeps its tasks on every member", async () => {
     const cluster = await withTemplate();
     await cluster.at(1).templates.update("tm", template({ id: "other" }));

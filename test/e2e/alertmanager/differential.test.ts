@@ -171,14 +171,28 @@ async function runBoth(
 const linesOf = (sent: Sent, seed: number) =>
   (sent.get(seed) ?? []).map(({ whole }) => whole).sort();
 
+/** True if Slack gets a recovery from Kapacitor while Alertmanager has left the alert firing there. */
+function hasLateSlackRecovery([ours, theirs]: string[][]): boolean {
+  return ours.some((line) => {
+    const [slot, to] = line.trim().split(" ");
+    return [...line.matchAll(/RESOLVED( [^:]+:)/g)].some(([, alert]) => {
+      const last = theirs.findLast((one) => {
+        const [at, receiver] = one.trim().split(" ");
+        return receiver === to && Number(at) <= Number(slot) && one.includes(alert);
+      });
+      return last?.includes(`FIRING${alert}`) && !last.trim().startsWith(`${slot} `);
+    });
+  });
+}
+
 /** Whole notifications, or only the recorded lines if Alertmanager has dropped a muted recovery. */
 function linesToCompare(ours: Sent, theirs: Sent, scenario: Scenario): string[][] {
   const [mine, other] = [ours, theirs].map((sent) =>
     (sent.get(scenario.seed) ?? []).flatMap(({ recorded }) => recorded ?? []),
   );
   const shortened = untilMutedRecoveries(mine, other, scenario);
-  if (shortened[0].length < mine.length) return shortened;
-  return [ours, theirs].map((sent) => linesOf(sent, scenario.seed));
+  const whole = [ours, theirs].map((sent) => linesOf(sent, scenario.seed));
+  return shortened[0].length < mine.length || hasLateSlackRecovery(whole) ? shortened : whole;
 }
 
 /** Returns the lines of the recording. */

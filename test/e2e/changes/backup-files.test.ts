@@ -57,14 +57,16 @@ test("a backup gives the files that its server gives", () => {
   mustRun("kapacitor", "export", "-backup", backup, old);
   const texts = textsBelow(old);
   expect(texts).toEqual(textsBelow(live));
-  expect(Object.keys(texts)).toEqual(Object.keys(FILES).toSorted());
+  expect(Object.keys(texts)).toEqual([...Object.keys(FILES), "tasks/disk.yaml"].toSorted());
 });
 
 test("a deleted task comes back from its file alone", () => {
   run("delete", "tasks", "disk");
   const one = join(scratch, "one");
   const wrote = mustRun("kapacitor", "export", "-backup", backup, "-only", "tasks/disk.tick", one);
-  expect(wrote).toBe("wrote tasks/disk.tick\n1 definition, 1 file written\n");
+  expect(wrote).toBe(
+    "wrote tasks/disk.tick\nwrote tasks/disk.yaml\n1 definition, 2 files written\n",
+  );
   expect(run("apply", one)).toContain("created task disk");
   expect(run("list", "tasks", "disk")).toContain("disk");
 });

@@ -45,6 +45,7 @@ async function defineInline(
       method: "POST",
       body: JSON.stringify({
         id,
+        cluster: false,
         type: "stream",
         status: "enabled",
         dbrps: [{ db: "telegraf", rp: "autogen" }],

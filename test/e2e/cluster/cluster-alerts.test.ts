@@ -81,7 +81,14 @@ describe("a cluster whose members stay", () => {
     const script = `stream|from().measurement('disk').groupBy('host')
       |alert().id('disk').message('{{ index .Tags "host" }}').crit(lambda: "v" > 2).topic('disks')`;
     const dbrps = [{ db: "telegraf", rp: "autogen" }];
-    const task = JSON.stringify({ id: "disks", type: "stream", status: "enabled", dbrps, script });
+    const task = JSON.stringify({
+      id: "disks",
+      type: "stream",
+      status: "enabled",
+      dbrps,
+      script,
+      cluster: false,
+    });
     for (const { process } of cluster.members) {
       const url = `${process.url}/kapacitor/v1/tasks`;
       expect((await fetch(url, { method: "POST", body: task })).status).toBe(200);

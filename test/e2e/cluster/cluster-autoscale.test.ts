@@ -40,6 +40,7 @@ test("a resource is scaled once per cluster, and goes on being scaled when a mem
         id: "scale",
         type: "stream",
         status: "enabled",
+        cluster: false,
         script,
         dbrps: [{ db: "telegraf", rp: "autogen" }],
       }),

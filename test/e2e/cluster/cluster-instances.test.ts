@@ -84,7 +84,7 @@ data_dir = "${folder}/data"
     return stdout;
   };
 
-  run("kapacitorctl", "member", "add", "-url", first, `${HOST}:${rpc + 200}`);
+  expect(cli("kapacitorctl", "member", "add", "-url", first, `${HOST}:${rpc + 200}`).code).toBe(0);
   expect(run("kapacitorctl", "member", "list", "-url", second).match(/ alive$/gm)).toHaveLength(2);
   for (const instance of INSTANCES)
     expect(existsSync(join(folder, "data", String(instance), "kapacitor.db"))).toBe(true);
@@ -100,7 +100,7 @@ data_dir = "${folder}/data"
   for (const url of urls) {
     expect(cli("kapacitor", "-url", url, "define", "cpu", "-tick", tick)).toMatchObject({
       code: 0,
-      stderr: "hint: task cpu is disabled; to start it, run: kapacitor enable cpu\n",
+      stderr: expect.stringContaining("so the change also applies to"),
     });
     run("kapacitor", "-url", url, "enable", "cpu");
   }

@@ -58,7 +58,18 @@ const tasksOf = (url: string): unknown =>
 function define(id: string, comment = ""): void {
   const path = join(scratch, "t.tick");
   writeFileSync(path, `stream|from()|log() // ${comment}`);
-  mustRun("kapacitor", "-url", open.url, "define", id, "-tick", path, "-dbrp", "d.r");
+  mustRun(
+    "kapacitor",
+    "-url",
+    open.url,
+    "define",
+    id,
+    "-tick",
+    path,
+    "-dbrp",
+    "d.r",
+    "-cluster=false",
+  );
 }
 
 describe("with users", () => {
@@ -96,7 +107,10 @@ describe("with users", () => {
     ]);
     const as = guarded.url.replace("//", "//root:p@");
     const token = mustRun("kapacitorctl", "member", "token", "-url", as).trim();
-    expect(add("-token", token)).toMatchObject({ code: 0, stderr: "" });
+    expect(add("-token", token)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^warning: nobody would hear.*\n$/),
+    });
   });
 });
 
