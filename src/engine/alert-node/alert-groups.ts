@@ -67,6 +67,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly #history: number;
   readonly #holds: boolean;
   readonly #tracksAll: boolean;
+  /** See `withSharedId`. After a restart, a healthy host must not resolve the alert of a dead one. */
+  readonly #hasSharedId: boolean;
   readonly #events: AlertEvents;
   readonly #task: string;
   readonly #inhibiting: InhibitingGroups | undefined;
@@ -124,7 +126,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#absent = absent;
     this.#stopped = stopped;
     this.#warmUp = warmUp;
-    const { id } = options.templates;
+    const { id, sharedId } = options.templates;
+    this.#hasSharedId = id === sharedId;
     this.#measurement = id.includes(".Name") ? measurementOf(context.definition) : undefined;
     this.#groupedBy = id.includes(".Group") ? groupedBy(context.definition) : undefined;
     // A new group takes its level from the topics. That level is wrong for a returning group when
@@ -452,7 +455,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const restored = this.#unopened?.delete(group) ? this.#states.get(group) : undefined;
     if (restored !== undefined) return restored;
     const state = this.#events.stateOf(group, name, series);
-    if (state !== undefined && state.level !== OK) {
+    const isOfOther = this.#hasSharedId && !mayBeOfGroup(group, state?.tags);
+    if (state !== undefined && state.level !== OK && !isOfOther) {
       if (this.#states.get(group) === TAKEN_OVER) return this.#replayUpTo(group, state);
       const known = this.#resume(group, state);
       known.hasStaleCount = this.followsTicks;

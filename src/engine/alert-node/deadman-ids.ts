@@ -18,10 +18,8 @@ export function deadmanIds(
 
 /** A 1.10.0 member uses the configured ID as it is, and two IDs for one alert would page twice. */
 export function withSharedId(options: AlertOptions): AlertOptions {
-  const { sharedId, ...templates } = options.templates;
-  return sharedId === undefined
-    ? options
-    : { ...options, templates: { ...templates, id: sharedId } };
+  const { templates } = options;
+  return { ...options, templates: { ...templates, id: templates.sharedId ?? templates.id } };
 }
 
 /** Returns `undefined` if the groups depend on more than a list of tags in the script. */

@@ -50,12 +50,13 @@ export class ForwardedCounts {
       const added = points - known.points;
       known.points = points;
       const outage = added <= this.#threshold ? origin?.outage() : undefined;
-      const { endedMsAgo } = outage ?? {};
-      if (outage !== undefined && endedMsAgo === undefined) source ??= outage.source;
+      const isDown = outage !== undefined && outage.endedMsAgo === undefined;
+      if (isDown) source ??= outage.source;
       // Agents need time to reconnect. A server that keeps restarting must not hide a dead host.
       const isSettling =
-        (endedMsAgo ?? Infinity) < this.#intervalMs && known.settling++ < SETTLING_CHECKS_MAX;
-      if (outage !== undefined && !wasRefused && (endedMsAgo === undefined || isSettling)) {
+        (outage?.endedMsAgo ?? Infinity) < this.#intervalMs &&
+        known.settling++ < SETTLING_CHECKS_MAX;
+      if (isDown ? !wasRefused : isSettling) {
         known.held++;
         return { group, points: known.shown, isHeld: true };
       }

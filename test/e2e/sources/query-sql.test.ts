@@ -132,8 +132,7 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
       await reaches("jobs", "backup", "CRITICAL");
       const start = await server.stop();
       const health = () => call(daemon, "alerts/events?pattern=kapacitor&min-level=WARNING");
-      const isListed = async () =>
-        (await health()).events.some(({ id }) => id.includes("task:jobs"));
+      const isListed = async () => (await health()).events.some(({ id }) => id === "input:sql:app");
       await until("the health alert", isListed);
       expect(await level("jobs", "backup")).toBe("CRITICAL");
       expect(cli("kapacitor", "-url", daemon.url, "doctor").stdout).toContain(

@@ -244,7 +244,8 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
           const script = `dbrp "sql"."main"\nbatch|querySQL('SELECT 1 AS n').cron('CRON_TZ=${zone} 0 9 * * *')|log()`;
           writeFileSync(join(alerts, "tasks", "daily.tick"), script);
           const sections = `[[sql]]\nurl = "${server.url}"\nusername = "postgres"\n`;
-          const daemon = await startLone({ directory, sections });
+          const inside = ["env", "KAPACITOR_TASK_SQL_TIME_ZONE=UTC"];
+          const daemon = await startLone({ directory, sections, inside });
           try {
             for (const command of [["apply", "-strict", alerts], ["doctor"]]) {
               const { code, stderr, stdout } = cli("kapacitor", "-url", daemon.url, ...command);

@@ -239,7 +239,7 @@ describe.concurrent.skipIf(missing !== undefined)(`real senders ${missing ?? ""}
     await until("the health alert", () => sources().length > 0);
     await startPrometheus({ port });
     await until("its recovery", () => sources().length > 1);
-    expect(sources()).toEqual(["WARNING input:default", "OK input:default"]);
+    expect(sources()).toEqual(["CRITICAL input:default", "OK input:default"]);
     expect(messages()).toEqual(["WARNING: in eu1", "WARNING: A fires"]);
   });
 });

@@ -52,6 +52,9 @@ test("the IDs change once every member is upgraded, and the shared alert resolve
   await report("a", "b", "c");
   expect(new Set(await report("c"))).toEqual(new Set([`CRITICAL ${ID}`]));
   expect(t.engine.deadmen.tasksWithSharedId()).toEqual(new Set(["t"]));
+  await t.engine.stop("t");
+  t.start("t", BY_HOST);
+  expect(await report("c")).toEqual([]);
   isUpgraded = true;
   await t.engine.stop("t");
   t.start("t", BY_HOST);
