@@ -27,7 +27,12 @@ import type { Retry } from "../../log/record.ts";
 import type { FailedNotification } from "../../ports.ts";
 import { type InFlightState, isInFlight, markInFlight } from "./in-flight-deadline.ts";
 import { PersistentEventTable } from "./persistent-event-table.ts";
-import { isSuspect, ReceiverBackoff, handlerKey as troubleKey } from "./receiver-backoff.ts";
+import {
+  isSuspect,
+  type Probe,
+  ReceiverBackoff,
+  handlerKey as troubleKey,
+} from "./receiver-backoff.ts";
 import { RetryBudget } from "./retry-budget.ts";
 
 export interface OrderedQueueDeps {
@@ -389,7 +394,7 @@ export class OrderedRetryQueue {
 
   /** Sends the events that are no longer blocked, and probes each failing handler with a few. */
   #tick(): void {
-    const tried = new Map<string, number>();
+    const candidates = new Map<string, [AlertQueue, Probe][]>();
     const failing = new Set<string>();
     const changedAt = this.#deps.silenceVersion();
     const mayBeFree = changedAt !== this.#silenceVersion;
@@ -409,13 +414,15 @@ export class OrderedRetryQueue {
         if (mayBeFree || obstacle !== "silenced") this.#release(queue, budget);
         continue;
       }
-      const count = tried.get(key) ?? 0;
-      if (count >= this.#backoff.probeCount(key) || this.#backoff.isBackingOff(first)) continue;
-      if (!this.#backoff.mayTry(event.topic, handler)) continue;
-      tried.set(key, count + 1);
+      if (this.#backoff.isBackingOff(first) || !this.#backoff.mayTry(event.topic, handler))
+        continue;
+      candidates.getOrInsert(key, []).push([queue, { ...first, isRefused: first.refusals > 0 }]);
+    }
+    for (const [key, queues] of candidates) {
       // After repeated refusals, send the next event too. If that one is accepted, this one is
       // dropped.
-      this.#release(queue, budget, first.refusals < SUSPECT_TRIES ? 1 : 2);
+      for (const queue of this.#backoff.probes(key, queues))
+        this.#release(queue, budget, (queue[0]?.refusals ?? 0) < SUSPECT_TRIES ? 1 : 2);
     }
     if (mayBeFree && budget.full.size > 0) this.#silenceVersion = Number.NaN;
     this.#backoff.endRound(failing, budget.full);

@@ -33,6 +33,8 @@ interface Backoff {
  */
 const ONE_IN = 4;
 
+export type Probe = Retry & { readonly isRefused: boolean };
+
 export class ReceiverBackoff {
   readonly #clock: Clock;
   readonly #handlers = new Map<string, Backoff>();
@@ -105,9 +107,18 @@ export class ReceiverBackoff {
     return this.#clock.monoMs() >= nextAt;
   }
 
-  /** Returns how many events to retry for a handler in this round. For `key`, see `handlerKey`. */
-  probeCount(key: string): number {
-    return Math.max(1, 2 * (this.#handlers.get(key)?.cleared ?? 0));
+  /**
+   * Chooses the failed events of a handler to retry in this round. They take turns, and those that
+   * the receiver may never accept have turns of their own, so that no event blocks another. For
+   * `key`, see `handlerKey`.
+   */
+  probes<T>(key: string, candidates: readonly (readonly [T, Probe])[]): readonly T[] {
+    const count = Math.max(1, 2 * (this.#handlers.get(key)?.cleared ?? 0));
+    const { plain = [], doubtful = [] } = Object.groupBy(
+      candidates.toSorted(([, a], [, b]) => a.failedAt - b.failedAt),
+      ([, retry]) => (retry.isRefused || isSuspect(retry) ? "doubtful" : "plain"),
+    );
+    return [plain, doubtful].flatMap((some) => some.slice(0, count).map(([event]) => event));
   }
 
   /** The time until the handler is tried again, ms. */

@@ -2,9 +2,9 @@
 
 import type { Clock } from "#lib/clock.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
-import type { LogRecord, Retry } from "../../log/record.ts";
+import type { LogRecord } from "../../log/record.ts";
 import type { FailedNotification } from "../../ports.ts";
-import { handlerKey, isSuspect, ReceiverBackoff } from "./receiver-backoff.ts";
+import { handlerKey, isSuspect, type Probe, ReceiverBackoff } from "./receiver-backoff.ts";
 
 export class RetryScheduler {
   readonly #clock: Clock;
@@ -103,7 +103,7 @@ export class RetryScheduler {
       // One message of a group retries all of its alerts.
       const isGrouped = handler?.groups !== undefined;
       const sendsAll = isGrouped && !backoff.probesSingly(topic, id);
-      const candidates: (readonly [LogRecord, Retry])[] = [];
+      const candidates: (readonly [LogRecord, Probe])[] = [];
       for (const record of records) {
         const retry = record.knownProgress?.retry;
         if (retry === undefined) this.#records.delete(record);
@@ -113,8 +113,7 @@ export class RetryScheduler {
         else if (sendsAll) release(record);
         else candidates.push([record, retry]);
       }
-      candidates.sort(([, a], [, b]) => a.tries - b.tries);
-      probes.push(...candidates.slice(0, backoff.probeCount(key)).map(([record]) => record));
+      probes.push(...backoff.probes(key, candidates));
     }
     backoff.endRound(failing, full);
     for (const record of probes) release(record);

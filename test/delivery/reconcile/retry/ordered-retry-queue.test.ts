@@ -189,3 +189,32 @@ test("a full queue drops and counts its oldest event", () => {
   expect(dropped).toEqual(Array(5).fill("given up"));
   expect(owed.events()[0]?.time.ms).toBe(5_000);
 });
+
+describe.each(["all", "newest"])("with keep: %s", (keep) => {
+  test.each([REFUSED, { kind: "retry", error: "500" }])(
+    "alerts that always get %j do not block the retry of another",
+    async (always) => {
+      const { clock, fake, pass, service, told } = begin();
+      service.handlers.set(spec({ keep }));
+      let isDown = false;
+      fake.answer = async ({ event: { id } }) => {
+        if (isDown) return { kind: "retry", error: "503" };
+        return id.startsWith("odd") ? always : SENT;
+      };
+      const raise = async (id, level = CRITICAL) => {
+        service.publish(
+          event({ id, level, time: clock.now(), message: `${id} ${level}` }),
+          "cluster",
+        );
+        await pass(1);
+      };
+      for (const id of ["odd1", "odd2"]) await raise(id);
+      isDown = true;
+      await raise("db1", WARNING);
+      await raise("db1", CRITICAL);
+      isDown = false;
+      await pass(90);
+      expect(told()).toEqual(keep === "all" ? ["db1 2", "db1 3"] : ["db1 3"]);
+    },
+  );
+});
