@@ -70,7 +70,7 @@ class ReplayingEngine extends InProcessEngine {
 
   override async close(): Promise<void> {
     await super.close();
-    this.#alerts.restoreLiveAlerts();
+    this.#alerts.restoreLiveAlerts(this.#deps.tasks.services.clock.now());
   }
 }
 

@@ -1,18 +1,26 @@
 /**
  * The alert port of a replay. A replay starts without alert state, and its events go to the real
- * handlers. If a live alert was firing before the replay, its state is restored afterwards.
+ * handlers. It never resolves a live alert, and leaves no alert of an enabled task that would hide
+ * a live one.
  */
 
-import { type EventState, type RaisedEvent, stateOf } from "#alert/events/event.ts";
+import { dataTimeOf, type EventState, type RaisedEvent, stateOf } from "#alert/events/event.ts";
+import { recoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { OK } from "#alert/level.ts";
 import { NULL_ALERTS } from "#engine/null-alerts.ts";
 import type { TopicPort } from "#engine/ports.ts";
+import type { Time } from "#lib/time.ts";
+
+const REPLAY_ENDED = "The replay that raised this alert has ended.";
 
 interface Raised {
   /** The latest state that the replay raised. */
-  readonly state: EventState;
-  /** The live alert that was firing before the replay. */
-  readonly before: EventState | undefined;
+  state: EventState;
+  scope: "cluster" | "local";
+  /** The live alert, if it was firing when this replay last saw its state. */
+  live: EventState | undefined;
+  /** The times of the replay's events, which tell their states from those of the live task. */
+  readonly times: Set<number>;
 }
 
 export class ReplayedAlerts {
@@ -23,8 +31,7 @@ export class ReplayedAlerts {
     publish: (event, scope, behind) => this.#publish(event, scope, behind),
     isBlank: (topic) => !this.#raised.has(topic),
     lastState: (topic, id) => this.#raised.get(topic)?.get(id)?.state,
-    remember: (topic, state) =>
-      this.#know(topic, { state, before: this.#raised.get(topic)?.get(state.id)?.before }),
+    remember: (topic, state) => void this.#know(topic, state),
     inhibited: (event) => this.#alerts.inhibited(event),
     openInline: (topic, handlers, named) => {
       this.inlineTopics.add(topic);
@@ -48,44 +55,62 @@ export class ReplayedAlerts {
   }
 
   #publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
-    const { topic, id, level } = event;
-    const known = this.#raised.get(topic)?.get(id);
-    const before = known === undefined ? this.#openBefore(topic, id) : known.before;
-    this.#know(topic, { state: stateOf(event), before });
-    if (level !== OK || before === undefined) this.#alerts.publish(event, scope, behind);
+    const raised = this.#know(event.topic, stateOf(event));
+    raised.scope = scope;
+    if (event.level !== OK || raised.live === undefined) this.#alerts.publish(event, scope, behind);
   }
 
   closeHandlers(): void {
     for (const topic of this.inlineTopics) this.#alerts.closeInline(topic);
   }
 
-  /** Called when the replay is over. Alerts that only the replay raised stay as they are. */
-  restoreLiveAlerts(): void {
-    for (const [topic, raised] of this.#raised) {
-      if (this.#isOwn(topic)) continue;
-      for (const { state, before } of raised.values()) {
-        // The live task may have resolved the alert meanwhile.
-        const now = this.#alerts.lastState(topic, state.id);
-        if (before !== undefined && now?.level !== OK) this.#alerts.remember(topic, before);
+  /** Called when the replay is over. The alerts of a disabled task stay as they are. */
+  restoreLiveAlerts(at: Time): void {
+    for (const [topic, all] of this.#raised) {
+      for (const raised of all.values()) {
+        this.#observe(topic, raised);
+        const { live, scope, state } = raised;
+        if (live !== undefined) {
+          if (!this.#isOwn(topic)) this.#alerts.remember(topic, live);
+        } else if (this.#isLeftFiring(topic, state)) {
+          this.#alerts.publish(recoveryOf(topic, state, { at, why: REPLAY_ENDED }), scope);
+        }
       }
     }
     this.#raised.clear();
   }
 
-  #know(topic: string, raised: Raised): void {
-    this.#raised.getOrInsertComputed(topic, () => new Map()).set(raised.state.id, raised);
+  #isLeftFiring(topic: string, { id, level, task = "" }: EventState): boolean {
+    if (level === OK || this.#isDisabled(task)) return false;
+    // The live task may have sent the recovery already.
+    const known = this.#alerts.lastState(topic, id);
+    return (
+      known?.level !== OK ||
+      this.#raised.get(topic)?.get(id)?.times.has(dataTimeOf(known).ms) === true
+    );
+  }
+
+  #know(topic: string, state: EventState): Raised {
+    const raised = this.#raised
+      .getOrInsertComputed(topic, () => new Map())
+      .getOrInsert(state.id, { state, scope: "local", live: undefined, times: new Set() });
+    this.#observe(topic, raised);
+    raised.state = state;
+    raised.times.add(dataTimeOf(state).ms);
+    return raised;
   }
 
   /**
-   * Returns the live alert's state. An inline topic is mapped to the live task's, because both
-   * notify the same receivers.
+   * Notes the live task's state, before the replay overwrites it. An inline topic is mapped to the
+   * live task's, because both notify the same receivers.
    */
-  #openBefore(topic: string, id: string): EventState | undefined {
-    const live = this.#isOwn(topic) ? `main${topic.slice(this.#replay.length)}` : topic;
-    const state = this.#alerts.lastState(live, id);
-    if (state === undefined || state.level === OK) return undefined;
+  #observe(topic: string, raised: Raised): void {
+    const isOwn = this.#isOwn(topic);
+    const liveTopic = isOwn ? `main${topic.slice(this.#replay.length)}` : topic;
+    const state = this.#alerts.lastState(liveTopic, raised.state.id);
+    if (state === undefined || (!isOwn && raised.times.has(dataTimeOf(state).ms))) return;
     // An earlier replay of a disabled task leaves alerts that are not live.
-    return this.#isDisabled(state.task ?? "") ? undefined : state;
+    raised.live = state.level === OK || this.#isDisabled(state.task ?? "") ? undefined : state;
   }
 
   #isOwn(topic: string): boolean {

@@ -14,19 +14,23 @@ function replay(open: readonly string[] = [], isDisabled = false) {
   const state: EventState = { ...event({ id: "x" }), message: "live" };
   for (const topic of open) live.remember(topic, state);
   const alerts = new ReplayedAlerts(live, "p", () => isDisabled);
+  let ms = 2e12;
   const raise = (topic: string, level: typeof OK | typeof CRITICAL) =>
-    alerts.port.publish(event({ topic, id: "x", level }), "local");
+    alerts.port.publish(event({ topic, id: "x", level, time: { ms: ms++, ns: 0 } }), "local");
   const told = () => live.events.map(({ topic, level }) => `${topic} ${level}`);
   return { alerts, live, raise, told };
 }
 
-test("a replay produces the events in its data and no recovery at its end", () => {
-  const { alerts, raise, told } = replay();
+test.each([
+  ["a disabled task sends no recovery at its end", true, []],
+  ["an enabled task resolves its alerts at its end", false, ["t 0", `${OWN} 0`]],
+])("the replay of %s", (_, isDisabled, recoveries) => {
+  const { alerts, raise, told } = replay([], isDisabled);
   for (const level of [CRITICAL, OK, CRITICAL] as const) raise("t", level);
   raise(OWN, CRITICAL);
   alerts.port.closeInline(OWN);
-  alerts.restoreLiveAlerts();
-  expect(told()).toEqual(["t 3", "t 0", "t 3", `${OWN} 3`]);
+  alerts.restoreLiveAlerts({ ms: 0, ns: 0 });
+  expect(told()).toEqual(["t 3", "t 0", "t 3", `${OWN} 3`, ...recoveries]);
 });
 
 test("an alert that an earlier replay of a disabled task left does not suppress a recovery", () => {
@@ -45,7 +49,21 @@ test("a live alert keeps firing regardless of the replay", () => {
     raise(topic, CRITICAL);
   }
   alerts.port.closeInline(OWN);
-  alerts.restoreLiveAlerts();
+  alerts.restoreLiveAlerts({ ms: 0, ns: 0 });
   expect(told()).toEqual(["t 3", "t 3", `${OWN} 3`, `${OWN} 3`]);
   expect(live.lastState("t", "x")?.message).toBe("live");
 });
+
+test.each([[[]], [[CRITICAL]], [[OK]]])(
+  "a real alert that begins during the replay is not resolved (then %j)",
+  (later) => {
+    const { alerts, live, raise, told } = replay();
+    for (const topic of ["t", OWN]) raise(topic, CRITICAL);
+    for (const topic of ["t", "main:cpu:alert2"])
+      live.remember(topic, { ...event({ id: "x" }), message: "live" });
+    for (const level of later) for (const topic of ["t", OWN]) raise(topic, level);
+    alerts.restoreLiveAlerts({ ms: 0, ns: 0 });
+    expect(told().filter((one) => one.endsWith(" 0"))).toEqual([]);
+    expect(live.lastState("t", "x")?.message).toBe("live");
+  },
+);
