@@ -122,6 +122,13 @@ export const SilencePreview = object({
 });
 export type SilencePreview = Static<typeof SilencePreview>;
 
+const CHANGE_QUERY = query({
+  user: string(
+    "The user name to show in alert timelines. It is ignored if authentication is enabled.",
+  ),
+  batch: boolean("Also applies to the other silences that have the same `batch`."),
+});
+
 export const endpoints = {
   "GET /alerts/silences": {
     id: "listSilences",
@@ -164,16 +171,25 @@ export const endpoints = {
     response: Silence,
     errors: [404],
   },
+  "PATCH /alerts/silences/:id": {
+    id: "extendSilence",
+    access: "respond",
+    summary: "Changes the end of a silence that has not expired. It keeps its ID and its author.",
+    query: CHANGE_QUERY,
+    body: object({
+      ends: time(),
+      "end-with-alerts": maybe(
+        Type.Literal(false, { description: "Makes the silence last until `ends` in any case." }),
+      ),
+    }),
+    response: Silence,
+    errors: [400, 404],
+  },
   "DELETE /alerts/silences/:id": {
     id: "expireSilence",
     access: "respond",
     summary: "Expires a silence. It stays in the list with the status expired.",
-    query: query({
-      user: string(
-        "The user name to show in alert timelines. It is ignored if authentication is enabled.",
-      ),
-      batch: boolean("Also expires the other silences that have the same `batch`."),
-    }),
+    query: CHANGE_QUERY,
     errors: [404],
   },
   "GET /silences/plans": {

@@ -1,5 +1,6 @@
 /** What silences offer to their callers. */
 
+import type { Time } from "#lib/time.ts";
 import type { RecurringSilenceService } from "./recurring-silence-service.ts";
 import type { SelfEndingSilences } from "./self-ending.ts";
 import type { Matchable, Silence, SilenceDraft } from "./silence.ts";
@@ -30,6 +31,8 @@ export interface SilenceDefinitions {
    * has started, a new silence is created and the old one expires.
    */
   replace(id: string, draft: SilenceDraft): Promise<SilenceEdit>;
+  /** Moves the end of a silence that has not expired, and keeps everything else. */
+  extend(id: string, ends: Time, by?: string): Promise<SilenceEdit>;
   /** Ends the silence now. Succeeds if it has already expired. */
   expire(id: string, by?: string, cause?: "apply"): Promise<SilenceEdit>;
 }
@@ -37,5 +40,5 @@ export interface SilenceDefinitions {
 export interface SilenceFeature {
   readonly silences: SilenceDefinitions;
   readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
-  readonly selfEnding: Pick<SelfEndingSilences, "create" | "get">;
+  readonly selfEnding: Pick<SelfEndingSilences, "create" | "fixEnd" | "get">;
 }

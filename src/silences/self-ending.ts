@@ -93,6 +93,11 @@ export class SelfEndingSilences {
     return edit;
   }
 
+  /** Makes it an ordinary silence. */
+  async fixEnd(id: string): Promise<void> {
+    if (this.get(id) !== undefined) await this.#deps.table.delete(id);
+  }
+
   /** Call it for each event that a topic has accepted. An alert can flap between two scans. */
   eventAccepted(event: Matchable, previousLevel: Level): void {
     const level = event.level === OK ? previousLevel : event.level;

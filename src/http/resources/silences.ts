@@ -94,19 +94,44 @@ export const silences = [
     if (silence === undefined) throw unknown(`unknown silence: "${id}"`);
     return silenceJson(silence, services.clock.now(), services);
   }),
+  route(
+    "PATCH /alerts/silences/:id",
+    async (call, services) => {
+      const { silences, selfEnding } = services;
+      const { by, ids } = changeOf(call, services);
+      const { ends } = draftOf({ matchers: [], ends: call.body.ends }, services.clock.now());
+      const silence = edited(await silences.extend(call.params.id, ends, by));
+      // Others of the batch may have ended with their alerts.
+      for (const id of ids) if (id !== silence.id) await silences.extend(id, ends, by);
+      if (call.body["end-with-alerts"] === false) for (const id of ids) await selfEnding.fixEnd(id);
+      return silenceJson(silence, services.clock.now(), services);
+    },
+    bodyOf("silence"),
+  ),
   route("DELETE /alerts/silences/:id", async (call, services) => {
-    const by = services.settings.authEnabled ? authorOf(call.user, services) : call.query.user;
-    const { silences } = services;
-    const { batch } = (call.query.batch && silences.get(call.params.id)) || {};
-    const ids = batch
-      ? silences.list().flatMap((one) => (one.batch === batch ? one.id : []))
-      : [call.params.id];
-    const edits = await Promise.all(
-      ids.map((id) => silences.expire(id, by?.slice(0, ACK_TEXT_MAX))),
-    );
-    for (const edit of edits) edited(edit);
+    const { by, ids } = changeOf(call, services);
+    for (const edit of await Promise.all(ids.map((id) => services.silences.expire(id, by))))
+      edited(edit);
   }),
 ];
+
+/** Returns who changes which silences. */
+function changeOf(
+  call: {
+    readonly user: Parameters<typeof authorOf>[0];
+    readonly params: { readonly id: string };
+    readonly query: { readonly user?: string; readonly batch?: boolean };
+  },
+  services: Services<"oncall" | "silences">,
+): { readonly by: string | undefined; readonly ids: readonly string[] } {
+  const by = services.settings.authEnabled ? authorOf(call.user, services) : call.query.user;
+  const { silences } = services;
+  const { batch } = (call.query.batch && silences.get(call.params.id)) || {};
+  const ids = batch
+    ? silences.list().flatMap((one) => (one.batch === batch ? one.id : []))
+    : [call.params.id];
+  return { by: by?.slice(0, ACK_TEXT_MAX), ids };
+}
 
 /** Returns the edited silence, or throws the error for a refused edit. */
 export function edited(edit: SilenceEdit): Silence {

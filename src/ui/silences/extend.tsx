@@ -1,14 +1,11 @@
-/**
- * Extends a silence. The API cannot update silences, so this creates a longer one and then expires
- * the original.
- */
+/** Extends the silences of a batch in place. */
 
 import { useRef, useState } from "preact/hooks";
 import { type ApiError, call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormButtons, FormError } from "../components/form.tsx";
 import { formatFutureTime } from "../components/format.ts";
-import { type Batch, expireBatch, newBatchName } from "./batches.ts";
+import type { Batch } from "./batches.ts";
 import { LENGTHS, type Length } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 
@@ -24,7 +21,7 @@ interface Props {
 export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
   useRestoreFocus();
   const [silence] = batch;
-  const [name] = useState(newBatchName);
+  const [isFixed, setIsFixed] = useState(false);
   const ends = Date.parse(silence.ends);
   const [length, setLength] = useState<Length>(LENGTHS[1]);
   const [errorText, setErrorText] = useState("");
@@ -33,22 +30,13 @@ export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
   const end = length.end(ends);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const { id, status, starts, author, comment } = silence;
     onSend(true);
     try {
-      for (const { matchers } of batch)
-        await call("POST /alerts/silences", {
-          body: {
-            matchers,
-            author,
-            comment,
-            ends: new Date(end).toISOString(),
-            ...(status === "pending" ? { starts } : {}),
-            ...(batch.length > 1 && { batch: name }),
-            ...(silence["end-with-alerts"] && { "end-with-alerts": true }),
-          },
-        });
-      await expireBatch(id);
+      await call("PATCH /alerts/silences/:id", {
+        params: { id: silence.id },
+        query: { batch: true },
+        body: { ends: new Date(end).toISOString(), ...(isFixed && { "end-with-alerts": false }) },
+      });
       onDone();
     } catch (error) {
       onSend(false);
@@ -63,6 +51,13 @@ export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
       <Lengths legend="Extend by" begin={ends} chosen={length} choose={setLength} />
+      {silence["end-with-alerts"] && (
+        <label class="end-with-alerts">
+          <input type="checkbox" checked={!isFixed} onChange={() => setIsFixed(!isFixed)} />
+          End five minutes after its alerts resolve. Clear this if they may fire again during the
+          work.
+        </label>
+      )}
       <FormError prefix="Could not extend the silence" text={errorText} />
       <FormButtons
         action={`Silence until ${formatFutureTime(end)}`}

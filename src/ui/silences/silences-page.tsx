@@ -134,7 +134,7 @@ export function SilencesPage({ route }: { route: Route }) {
 }
 
 /** In `sending` and `sent` the actions are hidden, because the silence is being replaced. */
-type Extending = "no" | "asked" | "sending" | "sent";
+type Extending = "no" | "asked" | "sending";
 
 interface LineProps {
   readonly batch: Batch;
@@ -184,7 +184,7 @@ function SilenceLine({ batch, covered, now, refresh, end }: LineProps) {
         <Time at={starts} /> – <Time at={ends} />
         <small>{wait}</small>
       </span>
-      {status === "expired" || extending === "sending" || extending === "sent" ? (
+      {status === "expired" || extending === "sending" ? (
         <span />
       ) : (
         <span class="go">
@@ -216,7 +216,7 @@ function SilenceLine({ batch, covered, now, refresh, end }: LineProps) {
           onCancel={() => setExtending("no")}
           onSend={(isSent) => setExtending(isSent ? "sending" : "asked")}
           onDone={() => {
-            setExtending("sent");
+            setExtending("no");
             refresh();
           }}
         />

@@ -296,8 +296,10 @@ describe.skipIf(browserMissing() !== undefined)("a big outage", () => {
     await shows("37 firing alerts");
     await page.getByRole("button", { name: /^Extend/ }).click();
     await page.getByRole("button", { name: /^Silence until/ }).click();
-    await page.getByRole("heading", { name: "Expired 2" }).waitFor();
-    expect(await activeSilences()).toHaveLength(before.length);
+    await page.getByRole("button", { name: /^Silence until/ }).waitFor({ state: "detached" });
+    const after = await activeSilences();
+    expect(after.map(({ id }) => id)).toEqual(before.map(({ id }) => id));
+    expect(after.every(({ ends }, i) => ends > before[i].ends)).toBe(true);
     await look("7-batch");
     await page.getByRole("button", { name: /^Expire/ }).click();
     await page.getByRole("button", { name: /^Yes/ }).click();

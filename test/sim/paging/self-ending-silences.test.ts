@@ -242,3 +242,29 @@ test("editing a silence through Alertmanager's API keeps end-with-alerts if the 
     await edit({ matchers: [{ name: "site", value: "ams", isRegex: false }] }),
   ).toBeUndefined();
 });
+
+test.each([
+  ["still ends with its alerts", {}, 1],
+  ["can be given a fixed end", { "end-with-alerts": false }, 0],
+])("a silence that is extended after the recovery %s", async (_, more, pages) => {
+  using site = await openSite(3);
+  const id = await silence(site);
+  await post(site, "web1", true);
+  await site.until(60);
+  await post(site, "web1", false);
+  const ends = new Date(site.wallMs + 7_200_000).toISOString();
+  const extend = (allowed) =>
+    site.request(`alerts/silences/${id}?user=ben`, { ends, ...more }, { method: "PATCH", allowed });
+  const extended = JSON.parse(await extend());
+  expect([extended.id, extended.author, Date.parse(extended.ends)]).toEqual([
+    id,
+    "anna",
+    Date.parse(ends),
+  ]);
+  await site.until(60 + QUIET + TOLERANCE);
+  // A page that was opened earlier does not bring it back.
+  expect((await extend(400)).includes("already ended")).toBe(pages > 0);
+  await post(site, "web1", true);
+  await site.until(600);
+  expect(pagesAbout(site, "web1")).toBe(pages);
+});

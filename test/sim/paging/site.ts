@@ -57,6 +57,8 @@ export class Site {
   outage: Outage | undefined;
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
+  /** The people whose provider responds with an error, and asks for a pause of 30 seconds. */
+  readonly paused = new Set();
   /** The people whose provider responds with 429, and the seconds in its `Retry-After`, or 0. */
   readonly overQuota = new Map();
   /** The origins of the receivers that no outage affects. */
@@ -81,6 +83,8 @@ export class Site {
     }
     const message = readRequest(new URL(url).pathname, Buffer.from(body).toString());
     if (this.broken.has(message.to)) return new Response("unavailable", { status: 503 });
+    if (this.paused.has(message.to))
+      return new Response("down", { status: 500, headers: { "Retry-After": "30" } });
     const retryAfter = this.overQuota.get(message.to);
     if (retryAfter !== undefined) {
       const headers = retryAfter > 0 ? { "Retry-After": `${retryAfter}` } : {};
@@ -210,13 +214,17 @@ export class Site {
   }
 
   /** Returns the response's text. An error is thrown unless its status is `allowed`. */
-  async request(url, body?, { headers = {}, member = this.entrance, allowed = 0 } = {}) {
+  async request(
+    url,
+    body?,
+    { headers = {}, member = this.entrance, allowed = 0, method = "POST" } = {},
+  ) {
     const server = serverOf(member);
     const app = this.#apps.getOrInsertComputed(server, () =>
       createApp(servicesOf(server, this.#config)),
     );
     const text = body?.constructor === Object ? JSON.stringify(body) : body?.toString();
-    const init = { method: text === undefined ? "GET" : "POST", body: text, headers };
+    const init = { method: text === undefined ? "GET" : method, body: text, headers };
     const response = app.handle(new Request(new URL(url, `${PUBLIC_URL}/kapacitor/v1/`), init));
     while (Bun.peek.status(response) === "pending") {
       await new Promise(setImmediate);
