@@ -120,7 +120,7 @@ export class SmtpClient {
 
   /**
    * Returns the rejected recipients. Rejects with `SendError` or the signal's reason if no
-   * recipient was accepted.
+   * recipient was accepted or deferred.
    */
   async send(mail: Mail, signal: AbortSignal): Promise<readonly RejectedRecipient[]> {
     const done = Promise.withResolvers<void>();
@@ -249,7 +249,9 @@ export class SmtpClient {
       // The SMTP session is in an unknown state, so do not reuse it.
       connection.close();
       this.#shared.discard(connection);
-      throw error;
+      const deferred = deferredRecipients(error);
+      if (deferred === undefined) throw error;
+      return rejectedRecipients(deferred, only);
     } finally {
       connection.off("error", fail);
       connection.off("end", end);
@@ -289,6 +291,13 @@ function rejectedRecipients(
     const { retryable: later } = asSendError(error);
     return { address, reason: textOf(error, "response"), later };
   });
+}
+
+/** A temporary reply to RCPT concerns only that recipient, unless it is 421, which ends the session. */
+function deferredRecipients(error: unknown): readonly Error[] | undefined {
+  if (!(error instanceof SendError && error.retryable)) return undefined;
+  if (numberOf(error.cause, "responseCode") === 421) return undefined;
+  return (error.cause as { rejectedErrors?: Error[] } | undefined)?.rejectedErrors;
 }
 
 function asSendError(error: unknown): SendError {

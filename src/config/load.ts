@@ -35,6 +35,7 @@ import { globals } from "./sections/globals.ts";
 import { applyInstance } from "./sections/instance.ts";
 import { resolveSeverities } from "./sections/prometheus-rules.ts";
 import { SECTIONS } from "./sections/registry.ts";
+import { resolveRecoveryAction } from "./sections/services.ts";
 import { protocolMismatches } from "./subscription-protocol.ts";
 import type { FilePosition } from "./toml/locate.ts";
 
@@ -104,6 +105,7 @@ export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig
   applyFlags(draft, options.flags ?? {});
   resolveSilentAfter(Object(draft.get("alert")), (key) => isSet("alert", key));
   resolveSeverities(Object(draft.get("prometheus-rules")), (key) => isSet("prometheus-rules", key));
+  resolveRecoveryAction(Object(draft.get("opsgenie2")), (key) => isSet("opsgenie2", key));
   const moved = resolveDataPaths(draft, { isSet, exists: options.exists ?? (() => false) });
   const isOn = ({ section, index }: DisabledElementError): boolean =>
     !isDisabled(draftElements(draft, section)[index]);

@@ -56,8 +56,9 @@ describe("upstream's default file", () => {
   test("has no line that printing would change or lose", () => {
     const printed = printConfig(loadConfig({ root: "/home/user/.kapacitor" }).config).split("\n");
     let at = 0;
-    // With these, a printed file would become wrong in a cluster, or when TLS is enabled. Our log level is INFO.
-    const mode = /^ *subscription-(mode|protocol) = /;
+    // With these, a printed file would become wrong in a cluster, when TLS is enabled, or for a route to
+    // Opsgenie. Our log level is INFO.
+    const mode = /^ *(subscription-(mode|protocol)|recovery_action) = /;
     for (const line of ORIGINAL.trimEnd().split("\n")) {
       if (mode.test(line) || line.trim() === 'level = "DEBUG"') continue;
       const found = printed.indexOf(line, at);
@@ -602,4 +603,9 @@ test.each([
   ['silent-after = "1h"\nsilent-after-min = "5m"', 0],
 ])("with %p in [alert], the shortest wait that follows a rule's rhythm is %d ns", (text, ns) => {
   expect(load(`[alert]\n${text}`).alert["silent-after-min"]).toBe(ns);
+});
+
+test("a recovery_action that was written by hand is kept", () => {
+  const file = { path: "a.conf", text: '[opsgenie2]\nrecovery_action = "notes"' };
+  expect(loadConfig({ file, root: "/data" }).config.opsgenie2.recovery_action).toBe("notes");
 });

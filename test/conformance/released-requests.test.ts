@@ -17,7 +17,10 @@ import { until } from "../support/until.ts";
 import { alertOn, INTEGRATIONS, Places, SERVICES, STAGES } from "./service-places.ts";
 
 /** Each has the names of the lines that it applies to, and rewrites the recorded value. It also gets the current one. */
-const CORRECTIONS = [];
+const CORRECTIONS = [
+  // The default is empty, so that routes can tell whether it was chosen. The API still shows `notes`.
+  [/^section opsgenie2 recovery_action/, (text) => text.replaceAll('"notes"', '""')],
+];
 
 const FILE = `${import.meta.dir}/released-requests.txt`;
 const isRecording = process.env["RECORD"] === "1";

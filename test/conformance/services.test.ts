@@ -388,6 +388,14 @@ describe("service_configs", () => {
     },
   );
 
+  test.each([
+    ["closes its alert", {}, "/close?"],
+    ["adds a note if that was chosen", { recovery_action: "notes" }, "/notes?"],
+  ])("opsgenie2 in a route %s", async (_, options, path) => {
+    await PLACES.route("opsgenie2", options)(alertOn("a", STAGES.resolved));
+    expect(await received()).toEqual([expect.stringContaining(path)]);
+  });
+
   test("a service without incidents gets no acknowledgement", async () => {
     await PLACES.route("pushover", {})(alertOn("a", STAGES.acknowledged));
     expect(await received()).toEqual([]);

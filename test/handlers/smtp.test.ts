@@ -486,7 +486,10 @@ describe("outcomes", () => {
       kind: "retry",
       error: "smtp: accepted for 1 recipients, refused for Bob <b@x.org>: 451 later",
     });
-    expect(await send(handler)).toEqual({ kind: "retry", error: "smtp: 451 later" });
+    expect(await send(handler)).toEqual({
+      kind: "retry",
+      error: expect.stringContaining("451 later"),
+    });
     server.answer = () => undefined;
     expect(await send(handler)).toEqual({ kind: "sent" });
     expect(server.mails.map(({ to }) => to)).toEqual([["a@x.org"], ["b@x.org"]]);
@@ -514,6 +517,14 @@ describe("outcomes", () => {
     server.answer = (line) => (line.startsWith("MAIL") ? "421 4.7.0 too many messages" : undefined);
     const outcome = await send(mailer(server.port).handler);
     expect(outcome).toEqual({ kind: "slower", error: "smtp: 421 4.7.0 too many messages" });
+  });
+
+  test("a mailbox's rate limit is retried, and does not throttle other emails", async () => {
+    const server = await sink();
+    server.answer = (line) => (/^RCPT.*busy/.test(line) ? "450 rate limit exceeded" : undefined);
+    for (const to of [["busy@x.org"], ["busy@x.org", "ben@x.org"]])
+      expect(await send(mailer(server.port, { to }).handler)).toMatchObject({ kind: "retry" });
+    expect(server.mails.map(({ to }) => to)).toEqual([["ben@x.org"]]);
   });
 
   test("more than 100 recipients get the mail in several batches", async () => {

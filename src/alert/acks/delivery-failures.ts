@@ -71,6 +71,10 @@ export class DeliveryFailures {
     await table.put(failure);
   }
 
+  has(handler: string): boolean {
+    return this.#byHandler.has(handler);
+  }
+
   /** Returns the report about a notification, if there is one. */
   about(sent: SentNotification): DeliveryFailure | undefined {
     return this.#byHandler.get(sent.handler)?.find(({ id, sentAtMs, tags, topic }) => {

@@ -127,6 +127,8 @@ export interface Handler {
    * send because the configuration may change. Absent or empty for files and programs.
    */
   receiver?(): string;
+  /** Limits the concurrent requests to that account, so that the others wait in order of severity. */
+  readonly concurrency?: number | undefined;
   /**
    * Names the part of the receiver that has its own rate limit, such as a channel, and so its own
    * queue. It is read once for each notification. Call `preview` only if a template decides, because

@@ -49,6 +49,7 @@ export interface OptionFacts<T = unknown> {
   readonly field?: {
     readonly lone?: T;
     readonly apiName?: string;
+    readonly shownUnset?: string;
     readonly numbers?: true;
     readonly min?: number;
     readonly max?: number;

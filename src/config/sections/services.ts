@@ -157,3 +157,12 @@ function elementProblem(element: Workspace): string | undefined {
     return "state-changes-only may be set only on the default, with global";
   return keyPairProblem(element);
 }
+
+/** `kapacitord config` prints `notes` beside every other key, which nobody has chosen. */
+export function resolveRecoveryAction(
+  opsgenie: Record<string, unknown>,
+  isSet: (key: string) => boolean,
+): void {
+  const isPrinted = ["url", "global", "details"].every(isSet);
+  if (isPrinted && opsgenie["recovery_action"] === "notes") opsgenie["recovery_action"] = "";
+}

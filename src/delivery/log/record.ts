@@ -208,10 +208,10 @@ export class LogRecord {
     return this.#progress;
   }
 
-  /** Set while requests fail, the receiver is cut off, or its quota is used up. See `MethodFacts`. */
+  /** Set while requests fail, the receiver is cut off, or it holds the queue. See `MethodFacts`. */
   get failure(): { readonly isRefused: boolean; readonly graceEndMs: number } | undefined {
     const [queued, { handler }] = [this.escalation?.queued, this.log];
-    const isHeld = queued && handler && (handler.connection === "cut off" || handler.quotaError);
+    const isHeld = queued && handler && (handler.connection === "cut off" || handler.isHeld);
     const retry = isHeld ? { isRefused: false } : this.#progress?.retry;
     if (retry === undefined) return undefined;
     // A host that is lost again and again must not hold the escalation back for good.

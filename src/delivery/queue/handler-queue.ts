@@ -30,8 +30,8 @@ export interface HandlerQueueDeps {
   readonly limits: DeliveryLimits;
   readonly receiverQueues: ReceiverQueues;
   readonly reachability?: Reachability | undefined;
-  /** Only for a contact method. See `QuotaWatch`. */
-  readonly quotaUsedUp?: (() => void) | undefined;
+  /** Only for a contact method. Called when `isHeld` becomes true. */
+  readonly held?: (() => void) | undefined;
 }
 
 interface Job {
@@ -66,6 +66,8 @@ export class HandlerQueue implements WatchedQueue {
   #failures = 0;
   /** When the receiver last accepted a notification, in wall-clock ms, or 0. */
   sentMs = 0;
+  /** True while notifications wait for the pause that followed a server error. */
+  #isPausedByError = false;
   #isClosing = false;
   #idle: (() => void) | undefined;
   readonly #counters: Omit<DeliveryCounters, "waiting" | "inFlight"> = {
@@ -80,7 +82,7 @@ export class HandlerQueue implements WatchedQueue {
   constructor(deps: HandlerQueueDeps) {
     this.#deps = deps;
     this.health = new HandlerHealth(deps.clock, deps.log);
-    const { clock, quotaUsedUp: usedUp } = deps;
+    const { clock, held: usedUp } = deps;
     this.quota =
       usedUp && new QuotaWatch({ clock, usedUp, receiverQueue: () => this.receiverQueue });
   }
@@ -89,6 +91,11 @@ export class HandlerQueue implements WatchedQueue {
   get waitedMs(): number {
     const [oldest] = this.#jobs.values();
     return oldest === undefined ? 0 : this.#deps.clock.monoMs() - oldest.cameAt;
+  }
+
+  /** True if the receiver keeps notifications in the queue, so that an escalation must move on. */
+  get isHeld(): boolean {
+    return this.#isPausedByError || Boolean(this.quota?.reason);
   }
 
   get inFlightMs(): number | undefined {
@@ -184,7 +191,8 @@ export class HandlerQueue implements WatchedQueue {
   #queueOf(lane: string): ReceiverQueue {
     const { handler, limits, receiverQueues } = this.#deps;
     const name = handler.receiver?.() ?? "";
-    if (name !== "") return receiverQueues.of(lane === "" ? name : `${name}\n${lane}`);
+    if (name !== "")
+      return receiverQueues.of(lane === "" ? name : `${name}\n${lane}`, handler.concurrency);
     this.#ownQueue ??= receiverQueues.own(limits.inFlightMax);
     return this.#ownQueue;
   }
@@ -298,6 +306,7 @@ export class HandlerQueue implements WatchedQueue {
     outcome: Outcome,
     { event, entry }: { readonly event: AlertEvent; readonly entry: QueueEntry },
   ): void {
+    this.#isPausedByError = false;
     if (outcome.kind === "sent") {
       this.#failures = 0;
       this.#counters.sent++;
@@ -322,8 +331,10 @@ export class HandlerQueue implements WatchedQueue {
       this.#counters.slowed++;
       if (kind === "slower") this.health.slowed(error, this.#jobs.size);
       else this.health.failed(event, error);
+      this.#isPausedByError = kind !== "slower";
       this.#enter(job, entry.level, entry.number);
       job.notification.throttled?.();
+      if (this.#isPausedByError) this.#deps.held?.();
       return;
     }
     this.#failures = kind === "rejected" ? 0 : this.#failures + 1;
@@ -365,6 +376,7 @@ export class HandlerQueue implements WatchedQueue {
     else if (at === 0) this.#enter(next, next.notification.level);
     if (this.#jobs.size > 0) this.quota?.start();
     else {
+      this.#isPausedByError = false;
       this.quota?.reset();
       this.#idle?.();
     }

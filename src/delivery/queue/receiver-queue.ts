@@ -145,11 +145,11 @@ export class ReceiverQueues {
     this.#inFlightMax = inFlightMax;
   }
 
-  of(name: string): ReceiverQueue {
+  of(name: string, inFlightMax = this.#inFlightMax): ReceiverQueue {
     let queue = this.#queues.get(name);
     if (queue === undefined) {
       if (this.#queues.size % QUEUES_SWEEP_AT === QUEUES_SWEEP_AT - 1) this.#sweep();
-      queue = new ReceiverQueue(this.#clock, () => new RateLimiter(this.#inFlightMax));
+      queue = new ReceiverQueue(this.#clock, () => new RateLimiter(inFlightMax));
       this.#queues.set(name, queue);
     }
     return queue;

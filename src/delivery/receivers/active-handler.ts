@@ -213,7 +213,7 @@ export class ActiveHandler {
     const limits = kind.oneByOne ? { ...deps.limits, inFlightMax: 1 } : deps.limits;
     // Events for other topics stay unchanged.
     const handler = kind.external ? sender : opened;
-    const quotaUsedUp =
+    const held =
       this.escalation?.onCall &&
       ((): void => {
         for (const one of records.records.values()) if (one.escalation?.queued) deps.wakeRota(one);
@@ -225,7 +225,7 @@ export class ActiveHandler {
       receiverQueues,
       limits,
       handler,
-      quotaUsedUp,
+      held,
     });
     this.#sending = { sender, queue };
     return this.#sending;
@@ -395,6 +395,11 @@ export class ActiveHandler {
   /** See `QuotaWatch.reason`. */
   get quotaError(): string {
     return this.#queue?.quota?.reason ?? "";
+  }
+
+  /** See `HandlerQueue`. */
+  get isHeld(): boolean {
+    return this.#queue?.isHeld === true;
   }
 
   /** See `HandlerQueue`. */

@@ -99,14 +99,26 @@ function actionAtPager(
 
 function isReminderDue(
   context: RoutesContext,
-  { group, record: { entry } }: GroupTarget,
+  { group, record }: GroupTarget,
   firing: readonly PlannedAlert[],
   nowMs: number,
 ): boolean {
-  if (nowMs - entry.sentMs <= group.route.repeatIntervalMs) return false;
+  const { entry } = record;
+  const isRecent = nowMs - entry.sentMs <= group.route.repeatIntervalMs;
+  if (isRecent && !firing.some((one) => isUndelivered(context, record, one))) return false;
   return firing.some(
     (one) => isRepeated(context, one, entry) && !context.acks.of(one.alert.topic, one.state.id),
   );
+}
+
+/** True if the receiver has reported that the group's last message did not arrive. */
+export function isUndelivered(
+  { failures }: RoutesContext,
+  { entry, handler }: GroupRecord,
+  { alert: { topic }, state }: PlannedAlert,
+): boolean {
+  if (!failures.has(handler)) return false;
+  return failures.about({ ...state, topic, handler, atMs: entry.sentMs }) !== undefined;
 }
 
 /** True if a firing alert gets reminders while it is unacknowledged. */

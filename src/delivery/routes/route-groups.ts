@@ -1,5 +1,6 @@
 /** Keeps the groups of routes and their records in step with the topic and the configuration. */
 
+import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
 import {
   dataTimeOf,
   type EventState,
@@ -28,9 +29,10 @@ import {
 import { type AlertInstance, instanceOf } from "./alert-instances.ts";
 import type { RoutesContext } from "./context.ts";
 import { DROPPED, FIRING, hashOf, isOpen, mergeEntries, RESOLVED, UNSURE } from "./group-entry.ts";
-import { unknownHashes } from "./group-plan.ts";
+import { isUndelivered, unknownHashes } from "./group-plan.ts";
 import { type GroupRecord, GroupRecords } from "./group-records.ts";
 import type { GroupTarget, PlannedAlert } from "./planned-alerts.ts";
+import { alertsOf } from "./planned-alerts.ts";
 import { addStrays, hasOverdueStrays } from "./stray-labels.ts";
 import { TURN_PREFIX } from "./turn-events.ts";
 
@@ -315,6 +317,19 @@ export class RouteGroups {
     const event = tracedEvent(traced);
     if (verdict === "stopped" && trace.lastStep(event, handler)?.reason === reason) return;
     trace.step(event, { stage, verdict, reason, handler, at: clock.now() });
+  }
+
+  /** Call when a receiver reports a failure. The group's next flush sends its message again. */
+  undelivered({ handler, reason }: DeliveryFailure): void {
+    for (const record of this.records.all()) {
+      const target = record.handler === handler ? this.targetOf(record) : undefined;
+      const firing = target
+        ? alertsOf(this.#context, target).filter((one) => one.alert.isFiring)
+        : [];
+      if (firing.some((one) => isUndelivered(this.#context, record, one)))
+        for (const one of firing)
+          this.trace(one, handler, { stage: "send", verdict: "failed", reason });
+    }
   }
 
   /** Without a state, it returns every instance that the alert could have. */

@@ -9,7 +9,7 @@ import type { Mail, SmtpSettings } from "#clients/smtp.ts";
 import { formatTime } from "#lib/time.ts";
 import { type ChartImage, sendWithChart } from "../chart/attach.ts";
 import { allowedAddress, BlockedAddress, isRestricted } from "../http/allowed-address.ts";
-import { IMPLICIT_TLS_PORT, Mailer, threadHeaders } from "../kinds/smtp.ts";
+import { IMPLICIT_TLS_PORT, MAILS_AT_ONCE, Mailer, threadHeaders } from "../kinds/smtp.ts";
 import { renderEmail, subjectStyleOf, withEmailChart } from "../message/email.ts";
 import type { Attempt } from "./attempt.ts";
 import { socketTls } from "./connection.ts";
@@ -29,6 +29,7 @@ export function email(config: Config): IntegrationSender {
   return {
     kind: "smtp",
     rendersMessage: true,
+    concurrency: MAILS_AT_ONCE,
     account: [config.smarthost, config.auth_username],
     url: () => `smtp://${config.smarthost.host}:${config.smarthost.port}`,
     destination: [to],

@@ -181,6 +181,7 @@ export function open(options: Options, services: HandlerServices): Handler {
     rendersMessage: sender.rendersMessage === true && style !== "alertmanager",
     editsPerMinute: sender.editsPerMinute,
     missingSecret: () => readFiles().then(() => undefined, errorMessage),
+    concurrency: sender.concurrency,
     receiver: () => sender.receiver ?? account,
     url: () =>
       sender.url?.(services) ?? /https?:\/\/[^"/]+/.exec(JSON.stringify(sender.account))?.[0] ?? "",

@@ -28,6 +28,8 @@ export interface IntegrationSender {
   readonly account: readonly unknown[];
   /** See `Handler`. By default, it follows from `account`. */
   readonly receiver?: string;
+  /** See `Handler`. */
+  readonly concurrency?: number;
   /** See `Handler`. By default, it is the first URL in `account`. */
   url?(services: HandlerServices): string;
   /** Further values that identify the recipient within the account. */

@@ -139,7 +139,7 @@ export const opsgenie2 = alertService({
   tick: "opsGenie2",
   section: { doc: "Connection to OpsGenie (Alert API v2).", shared: ["global"] },
   url: "https://api.opsgenie.com/v2/alerts",
-  onRecovery: "notes",
+  onRecovery: { field: { shownUnset: "notes" } },
   test: {
     ...alertTest("test opsgenie message", { recovery_action: "notes" }),
     whenDisabled: () => `failed to prepare API request: ${NOT_ENABLED.error}`,
@@ -155,7 +155,7 @@ export const jsm = alertService({
     shared: ["global", "state-changes-only"],
   },
   url: "https://api.atlassian.com/jsm/ops/integration/v2/alerts",
-  onRecovery: "close",
+  onRecovery: { default: "close" },
   test: alertTest("test jsm message", { recovery_action: "notes" }),
 });
 
@@ -176,7 +176,7 @@ function alertService(
     /** The receiver's name in error texts. */
     readonly service: string;
     readonly url: string;
-    readonly onRecovery: "close" | "notes";
+    readonly onRecovery: Parameters<typeof inherited.text>[1];
   },
 ): HandlerKind {
   const { service, url, onRecovery, ...declaration } = what;
@@ -185,8 +185,8 @@ function alertService(
     options: {
       ...alertOptions(url),
       recovery_action: inherited.text(
-        "Action on recovery: `close` closes the alert, and `notes` adds a note to it.",
-        { default: onRecovery, expects: formatOf("close or notes", /^(close|notes)$/) },
+        "Action on recovery: `close` closes the alert, and `notes` adds a note to it. If it is not set, routes and contact methods close the alert.",
+        { ...onRecovery, expects: formatOf("close or notes", /^(close|notes)$/) },
       ),
       details: inherited.flag(
         "Use the text of the script's `.details()` as the description of the Opsgenie alert.",
@@ -209,7 +209,9 @@ type AlertValues = OptionValues<ReturnType<typeof alertOptions>>["values"] & {
 function eventRequest(values: AlertValues, delivery: Delivery): ServiceRequest {
   const { event } = delivery;
   const alert = alertRequests(values.url, values["api-key"], aliasOf(event));
-  const onRecovery = values.recovery_action === "close" ? "close" : "notes";
+  // An open alert would hide the next outage. Only scripts and handlers keep InfluxData's default.
+  const action = values.recovery_action || (delivery.message ? "close" : "notes");
+  const onRecovery = action === "close" ? "close" : "notes";
   if (event.level === OK) return alert.change(onRecovery, { note: event.message });
   return alert.create({
     description: values.details ? withMessage(event, event.details) : descriptionOf(delivery),

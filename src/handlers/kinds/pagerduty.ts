@@ -31,7 +31,7 @@ const LIMITS = { summary: 1_024, key: 255, body: 512_000 } as const;
 /** The limit for the full message beside a truncated summary. It leaves room for JSON escaping. */
 const MESSAGE_MAX = 65_536;
 
-/** Both versions use 403 for rate limiting. */
+/** Version 1 uses 403 for rate limiting, and version 2 only 429. */
 export const CONTRACT_V1 = {
   service: "PagerDuty",
   slower: [403],
@@ -43,6 +43,7 @@ export const CONTRACT_V1 = {
 export const CONTRACT_V2 = {
   ...CONTRACT_V1,
   service: "PagerDuty2",
+  slower: [],
   credential: "routing-key",
   account: ["url", "routing-key"],
   optionalFields: [

@@ -14,7 +14,7 @@ import { type Message, mainAction } from "#alert/message/message.ts";
 import { inherited, option, setting } from "#alert/options/option-schema.ts";
 import { RECEIPT_PATH } from "#domain/http/ack-path.ts";
 import { sorted } from "#lib/formats/json.ts";
-import { propertyAt } from "#lib/formats/json-access.ts";
+import { propertyAt, textAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, PNG_TYPE } from "../chart/attach.ts";
 import { isSuccess } from "../http/http-outcome.ts";
@@ -43,10 +43,14 @@ export const CONTRACT = {
   retryAfterMs: 5_000,
   optionalFields: ["priority", "device", "sound", "title", "url", "url_title", "callback", "ttl"],
   namesInvalidFields: true,
-  parseError: ({ status, value }) =>
-    isSuccess(status) && propertyAt(value, "status") === 0
-      ? { kind: "rejected", reason: String(propertyAt(value, "errors")) }
-      : undefined,
+  parseError({ status, value }) {
+    if (!isSuccess(status)) return undefined;
+    if (propertyAt(value, "status") === 0)
+      return { kind: "rejected", reason: String(propertyAt(value, "errors")) };
+    // Pushover reports success for an account without a phone, but delivers nothing.
+    const info = textAt(value, "info");
+    return /no active devices/i.test(info) ? { kind: "rejected", reason: info } : undefined;
+  },
 } as const satisfies Contract;
 
 const options = {

@@ -95,7 +95,10 @@ export class RecipientTracker {
       const result = await send(group, only, progress.startMs);
       if ("kind" in result) {
         if (result.kind === "rejected") for (const address of only) done.set(address, result.error);
-        failure = failure?.kind === "retry" ? failure : result;
+        // Only a failure of the whole email can mean that the server throttles everyone.
+        const isThrottled = result.kind === "retry" && RATE_LIMIT_ERROR.test(result.error);
+        if (isThrottled) failure = { kind: "slower", error: result.error };
+        else if (failure === undefined || failure.kind === "rejected") failure = result;
         continue;
       }
       const deferred = result.unreached.filter((one) => one.later);
@@ -103,7 +106,8 @@ export class RecipientTracker {
         const missed = result.unreached.find((one) => one.address === address);
         if (missed?.later !== true) done.set(address, missed?.reason ?? "");
       }
-      if (deferred.length > 0) failure = { kind: "retry", error: textOf(done, deferred) };
+      if (deferred.length > 0 && failure?.kind !== "slower")
+        failure = { kind: "retry", error: textOf(done, deferred) };
     }
     const outcome = outcomeOf(done, failure, onOmitted);
     const isFinished = outcome.kind === "sent" || outcome.kind === "rejected";
@@ -152,11 +156,7 @@ function outcomeOf(
   failure: Exclude<Outcome, { kind: "sent" }> | undefined,
   onOmitted: Delivery["onOmitted"],
 ): Outcome {
-  if (failure !== undefined && failure.kind !== "rejected") {
-    return RATE_LIMIT_ERROR.test(failure.error)
-      ? { kind: "slower", error: failure.error }
-      : failure;
-  }
+  if (failure !== undefined && failure.kind !== "rejected") return failure;
   const rejected = [...done].filter(([, reason]) => reason !== "");
   if (rejected.length === 0) return SENT;
   if (failure !== undefined && rejected.length === done.size) return failure;

@@ -50,6 +50,9 @@ import { refreshTokenStore } from "./smtp-refresh-tokens.ts";
 /** Recipients per email. A limit is needed because templates can produce them. */
 const RECIPIENTS_MAX = 1_000;
 
+/** One email is transmitted while the next is prepared. More would only wait for the connection. */
+export const MAILS_AT_ONCE = 2;
+
 /** The port for implicit TLS. */
 export const IMPLICIT_TLS_PORT = 465;
 
@@ -141,6 +144,7 @@ export const smtp = defineService({
     const own = { to: given.to ?? [], templates: parseAll(given["to-field"] ?? []) };
     return {
       rendersMessage: true,
+      concurrency: MAILS_AT_ONCE,
       receiver() {
         const section = enabledSection(services, "smtp");
         return JSON.stringify(["smtp", section?.text("host"), section?.text("username")]);

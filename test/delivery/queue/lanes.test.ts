@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
+import { CRITICAL, WARNING } from "#alert/level.ts";
 import { bench, event, FakeKind, quiet, spec } from "../../alert/support.ts";
 
 test.each([
@@ -48,3 +49,22 @@ test.each([
     expect(sent).toHaveLength(11);
   },
 );
+
+test("a critical alert overtakes the warnings that wait for a receiver with limited concurrency", async () => {
+  const [sent, waiting] = [[], []];
+  const send = ({ event: { id } }) => {
+    sent.push(id);
+    return new Promise((resolve) => waiting.push(resolve));
+  };
+  const open = () => ({ receiver: () => "mail server", concurrency: 2, send });
+  const { service, clock } = bench([{ ...new FakeKind().kind(), open }]);
+  service.handlers.set(spec());
+  for (let i = 0; i < 60; i++) service.publish(event({ id: `w${i}`, level: WARNING }), "cluster");
+  await quiet();
+  clock.advance(5_000);
+  service.publish(event({ id: "db", level: CRITICAL }), "cluster");
+  await quiet();
+  waiting[0](SENT);
+  await quiet();
+  expect(sent).toEqual(["w0", "w1", "db"]);
+});

@@ -1,4 +1,4 @@
-/** Who is paged when a push service responds with 429. */
+/** Who is paged when a push service responds with 429, or asks for a pause. */
 
 import { describe, expect, test } from "bun:test";
 import { serverOf } from "../histories/sim-cluster.ts";
@@ -61,6 +61,21 @@ describe.each([
       expect(paged(site)).toEqual(["hook"]);
     },
   );
+
+  test("a server error keeps its pause, and its person is skipped after ten seconds", async () => {
+    using site = await siteWith(setup, { kind: "twilio", options: { text: "+12025550101" } });
+    site.paused.add("anna");
+    await post(site, "alpha");
+    const count = (text) =>
+      site.requests.filter(({ body, url }) => (url + body).includes(text)).length;
+    await site.until(9);
+    expect(count("twilio")).toBe(0);
+    await site.until(20);
+    expect([count('"topic":"anna"'), count("twilio")]).toEqual([1, 1]);
+    site.paused.clear();
+    await site.until(40);
+    expect(paged(site)).toContain("anna");
+  });
 
   const remarksTo = (site, who) =>
     site.requests

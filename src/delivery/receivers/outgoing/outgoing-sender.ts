@@ -107,6 +107,10 @@ export class OutgoingSender implements Handler {
     return messageId === undefined ? result : { ...result, messageId };
   }
 
+  get concurrency(): number | undefined {
+    return this.#deps.opened.concurrency;
+  }
+
   receiver(): string {
     return this.#deps.opened.receiver?.() ?? "";
   }
