@@ -5,8 +5,10 @@ x-environment: &environment
   KAPACITOR_CLUSTER_JOIN_1: kapacitor-2
   KAPACITOR_CLUSTER_JOIN_2: kapacitor-3
   KAPACITOR_CLUSTER_JOIN_SECRET: ${JOIN_SECRET:?write JOIN_SECRET=... with a random secret to .env}
-  # The settings of a new installation. When you upgrade, keep the value of your earlier file.
-  KAPACITOR_DEFAULTS: "1.10"
+  # Once there are routes, all alerts go through them.
+  KAPACITOR_ALERT_ROUTE_TOPICS_0: "*"
+  KAPACITOR_ALERT_TASK_REDUNDANCY: "3"
+  KAPACITOR_ALERT_SUBJECT_STYLE: summary
   KAPACITOR_LOAD_ENABLED: "true"
   KAPACITOR_LOAD_DIR: /etc/kapacitor/load
 

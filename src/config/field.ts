@@ -47,6 +47,8 @@ export interface Field<T> {
    * clients see no change.
    */
   readonly later: boolean;
+  /** Only existing files have the key, so it is neither printed nor documented. */
+  readonly isHidden: boolean;
   /** What the API shows for an empty value, unless a running service reports the value in use. */
   readonly shownUnset: string;
   readonly doc: string;
@@ -68,6 +70,7 @@ export interface FieldOptions<T> {
   readonly environment?: string;
   readonly apiName?: string;
   readonly later?: true;
+  readonly isHidden?: true;
   readonly shownUnset?: string;
 }
 
@@ -237,6 +240,7 @@ function field<T>(shape: FieldShape, known: Known<T>, options: FieldOptions<T>):
     environment: options.environment,
     apiName: options.apiName,
     later: options.later ?? false,
+    isHidden: options.isHidden ?? false,
     shownUnset: options.shownUnset ?? "",
     doc: options.doc ?? "",
   };

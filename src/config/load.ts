@@ -18,6 +18,7 @@ import {
   ineffectiveVariables,
   misspeltVariables,
 } from "./environment.ts";
+import { PREFERENCES_SECTION } from "./preferences.ts";
 import {
   type ConfigDraft,
   type ConfigText,
@@ -27,7 +28,6 @@ import {
   type ReadConfig,
   readConfigText,
 } from "./read-file.ts";
-import { impliedSettings, sectionsText } from "./recommended.ts";
 import { isDisabled, type Section, sectionProblems } from "./section.ts";
 import { resolveSilentAfter } from "./sections/core.ts";
 import { resolveDataPaths, rootPaths } from "./sections/data-paths.ts";
@@ -99,8 +99,8 @@ export function loadConfig(options: LoadOptions, impliedText = ""): LoadedConfig
     applyInstance(draft, instance);
   }
   const environmentErrors = applyEnvironment(draft, environment, DECLARED);
-  // The file or the environment selects the defaults that they are then applied to.
-  const selected = sectionsText(impliedSettings(Object(draft.get(""))["defaults"]));
+  // Existing installations have `defaults` instead of these keys. The file overrides them.
+  const selected = Object(draft.get(""))["defaults"] === "1.0" ? "" : PREFERENCES_SECTION;
   if (selected !== impliedText) return loadConfig(options, selected);
   applyFlags(draft, options.flags ?? {});
   resolveSilentAfter(Object(draft.get("alert")), (key) => isSet("alert", key));

@@ -46,7 +46,7 @@ function scalars(fields: Fields, value: unknown, indent: string): string {
   let out = "";
   for (const [key, spec] of Object.entries(fields)) {
     const shown = scalarText(spec, propertyOf(value, key));
-    if (shown !== undefined) out += `${indent}${keyText(key)} = ${shown}\n`;
+    if (shown !== undefined && !spec.isHidden) out += `${indent}${keyText(key)} = ${shown}\n`;
   }
   return out;
 }

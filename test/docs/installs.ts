@@ -36,7 +36,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/test": "is what runs this",
   "./scripts/test --quick": "runs a part of what ./scripts/test does",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
-  "docker run -p 9092:9092 -e KAPACITOR_DEFAULTS=1.10 -v kapacitor:/var/lib/kapacitor kapacitor":
+  "docker run -p 9092:9092 -v kapacitor:/var/lib/kapacitor kapacitor":
     "wants an engine that may make control groups; test/packages/hosts.test.ts runs the image's root",
   "kapacitor backtest cpu.tick -since 24h":
     "wants an InfluxDB with a day of data; test/e2e/recordings/ has one with an hour",

@@ -177,7 +177,7 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
 );
 
 test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
-  "a new installation gets the recommended defaults, and an existing one keeps its own",
+  "an existing installation keeps the defaults that an earlier chart has stored",
   async () => {
     await using stack = new AsyncDisposableStack();
     const { get, apply, helm } = await startKubernetes(stack);
@@ -206,12 +206,7 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
       expect(await defaultsOf(name)).toBe(expected);
     };
 
-    // This leaves the same objects as an earlier chart.
-    helm("install", "kapacitor-old", "--create-namespace", "--set-string", "config.defaults=1.0");
-    await keeps("kapacitor-old", "1.0");
-
-    // The chart of release 1.4.0 differs only in the value that it stored.
-    helm("install", "kapacitor-v14");
+    helm("install", "kapacitor-v14", "--create-namespace");
     await apply(`${NAMESPACE}/configmaps/kapacitor-v14-defaults`, {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -219,12 +214,8 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
       data: { KAPACITOR_DEFAULTS: "1.4" },
     });
     await keeps("kapacitor-v14", "1.4");
-
-    helm("install", "kapacitor");
-    expect(await defaultsOf("kapacitor")).toBe("1.10");
-    await keeps("kapacitor", "1.10");
-    helm("upgrade", "kapacitor", "--set-string", "config.defaults=1.0");
-    expect(await defaultsOf("kapacitor")).toBe("1.0");
+    helm("upgrade", "kapacitor-v14", "--set-string", "config.defaults=1.0");
+    expect(await defaultsOf("kapacitor-v14")).toBe("1.0");
   },
 );
 

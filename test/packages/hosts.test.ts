@@ -33,7 +33,7 @@ import { makeHere } from "./made.ts";
 import { type Installed, mainJob } from "./main-job.ts";
 import { CONFIGURATION, originalPackage } from "./original.ts";
 
-const RECOMMENDED = 'defaults = "1.10"';
+const RECOMMENDED = 'subject-style = "summary"';
 const LATER = "99.0.0";
 const DATA = "var/lib/kapacitor";
 
@@ -168,10 +168,10 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     const install = `cd kapacitor-*/ && ${printed("./install.sh")}`;
     host.type(install);
     expect(host.type("kapacitord config")).toContain(RECOMMENDED);
-    // An installation of 1.4.0 keeps its settings, even if it has no data yet.
-    host.type(`sed -i '1s/"1.10"/"1.4"/' /etc/kapacitor/kapacitor.conf`);
+    // A second installation keeps an edit, even if there is no data yet.
+    host.type("sed -i 's/task-redundancy = 3/task-redundancy = 2/' /etc/kapacitor/kapacitor.conf");
     host.type(install);
-    expect(host.type("kapacitord config")).toContain('defaults = "1.4"');
+    expect(host.type("kapacitord config")).toContain("task-redundancy = 2");
     await begin(host);
     expect(await job(host)).toBe("CRITICAL");
   });

@@ -72,7 +72,7 @@ test.skipIf(missingProgram("docker-compose") !== undefined)(
         rpcAdvertise: `${name}:9091`,
         autoJoin: { secret: SECRET, addresses, initialMembers: 3 },
       });
-      expect(config).toMatchObject({ defaults: "1.10", cluster: { "share-by-default": true } });
+      expect(config).toMatchObject({ alert: { "route-topics": ["*"], "task-redundancy": 3 } });
     }
   },
 );
@@ -98,16 +98,14 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
     const { config, notes } = loadConfig({ file: { path: "kapacitor.conf", text }, environment });
     expect(notes).toEqual([]);
     expect(config).toMatchObject({
-      defaults: "1.10",
-      alert: { redundancy: 3, "route-topics": ["*"] },
+      alert: { redundancy: 3 },
       http: { "auth-enabled": true },
       influxdb: [{ enabled: false }],
       prometheus: [{ enabled: true }],
       slack: [{ url: "https://hooks.example/a" }],
       storage: { boltdb: "/var/lib/kapacitor/kapacitor.db" },
     });
-    // With route-topics, all members own every topic, whatever the chart's redundancy is.
-    expect(clusterSettings(config)).toMatchObject({ redundancy: 0, taskRedundancy: 3 });
+    expect(clusterSettings(config)).toMatchObject({ redundancy: 3, taskRedundancy: 0 });
     expect(named(manifests, "ConfigMap", "kapacitor-rules").data["node.yml"]).toContain(
       "InstanceDown",
     );
@@ -143,10 +141,6 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
     const { selector } = named(manifests, "Service", "kapacitor-members").spec;
     for (const { spec } of sets) expect(spec.template.metadata.labels).toMatchObject(selector);
     expect(() => render({ partitions: ["one"] })).toThrow("config.cluster.partitioned-by");
-  });
-
-  test("selects no defaults when it cannot see whether the installation is new", () => {
-    expect(JSON.stringify(render({}))).not.toMatch(/KAPACITOR_DEFAULTS|defaults =/);
   });
 
   test("mounts the files of the manual's alertmanager.yml within secret-dirs", () => {

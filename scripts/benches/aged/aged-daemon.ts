@@ -61,7 +61,7 @@ export async function startAged(days: number): Promise<AgedDaemon> {
     Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: () => Response.json({}) }),
   );
   const config = `[ntfy]\nenabled = true\nurl = "${ntfy.url}"`;
-  // The release must accept these defaults too.
+  // This gives the release that is compared the same behaviour.
   const daemon = stack.use(
     await BenchDaemon.start({ data, config, environment: ["KAPACITOR_DEFAULTS=1.7"] }),
   );

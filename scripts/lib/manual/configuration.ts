@@ -186,6 +186,7 @@ const printed = (row: KeyRow): string => cellsOf(row).join("|");
 /** `path` starts with the section name. */
 function keyRows(fields: Fields, path: readonly string[]): KeyRow[] {
   return Object.entries(fields).flatMap(([name, field]) => {
+    if (field.isHidden) return [];
     const inner = [...path, name];
     if (field.shape.kind === "table") return keyRows(field.shape.fields, inner);
     const [section = "", ...keys] = inner;

@@ -12,13 +12,11 @@ image:
 imagePullSecrets: []
 
 # kapacitor.conf, as YAML. Your values are merged into these. The chart sets the host name, the
-# directories, the HTTP port and the automatic join. On new volumes, `helm install` also selects
-# `defaults: "1.10"`, unless you set that key.
+# directories, the HTTP port and the automatic join.
 config:
   default-retention-policy: autogen
   alert:
-    # The number of members that own each topic. It applies only if route-topics is empty. `defaults`
-    # of "1.4" or later sets route-topics, so all members then own every topic.
+    # The number of members that own each topic. All members own the topics whose alerts are routed.
     redundancy: 3
   cluster:
     share-by-default: true

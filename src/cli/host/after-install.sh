@@ -12,9 +12,18 @@ if [ ! -e /etc/kapacitor/kapacitor.conf ]; then
   chown root:kapacitor /etc/kapacitor/kapacitor.conf
   chmod 640 /etc/kapacitor/kapacitor.conf
 fi
-# Only a new installation gets the recommended settings, so that an upgrade changes no behaviour.
+# Only a new installation gets these keys (see config/preferences.ts), so that an upgrade changes no behaviour.
 if [ -z "$(ls -A /var/lib/kapacitor)" ] && [ "$(cat /etc/kapacitor/kapacitor.conf)" = "$(cat /usr/share/kapacitor/kapacitor.conf)" ]; then
-  { printf '%s\n' 'defaults = "1.10"' ''; cat /usr/share/kapacitor/kapacitor.conf; } > /etc/kapacitor/kapacitor.conf
+  cat >> /etc/kapacitor/kapacitor.conf <<'KEYS'
+
+[alert]
+  # Once there are routes, all alerts go through them instead of to global receivers, including health alerts.
+  route-topics = ["*"]
+  # In a cluster, each rule runs on three members. More members spread the rules, but each still receives every point.
+  task-redundancy = 3
+  # Emails have subjects such as "Critical: DiskFull on 2 hosts in prod".
+  subject-style = "summary"
+KEYS
 fi
 if command -v systemctl >/dev/null 2>&1; then
   # A unit that the original's package copied there would hide this one.

@@ -4,7 +4,7 @@
  */
 
 import { declaredSections } from "#config/load.ts";
-import { LATEST_DEFAULTS } from "#config/recommended.ts";
+import { PREFERENCES } from "#config/preferences.ts";
 import type { Receiver } from "./receiver.ts";
 
 export interface InitialSettings {
@@ -32,7 +32,7 @@ export interface InitialSettings {
   readonly isRouted?: boolean;
   /** The path of `alertmanager.yml`, and the directories of the files that its receivers read. */
   readonly alertmanager?: { readonly file: string; readonly secretDirs: readonly string[] };
-  /** Selects the recommended settings. Packages omit them, because an upgrade can replace their file. */
+  /** Adds the `PREFERENCES`. Packages omit them, because an upgrade can replace their file. */
   readonly isNewInstallation?: true;
 }
 
@@ -49,7 +49,7 @@ export function initialConfig({ dataDir, ...answers }: InitialSettings): string 
 # explains them. Environment variables override this file, for example KAPACITOR_HTTP_BIND_ADDRESS=:9092.
 # After a change, restart the server. SIGHUP is enough for receivers, databases and the log level.
 
-${defaults(answers)}# The hostname that InfluxDB and other members use to reach this host.
+# The hostname that InfluxDB and other members use to reach this host.
 # hostname = "alerts-1.example.com"
 
 # Directory for the database, recordings and task state.
@@ -62,7 +62,7 @@ ${dataPaths(answers)}${http(answers)}${publicUrl(answers)}
 [logging]
   level = "INFO"
 
-${influxdb(answers)}${prometheus(answers)}${load(dataDir, answers)}${heartbeat(answers)}${secretDirs(answers)}${receiver(answers)}`;
+${influxdb(answers)}${prometheus(answers)}${load(dataDir, answers)}${heartbeat(answers)}${alert(answers)}${receiver(answers)}`;
 }
 
 type Answers = Omit<InitialSettings, "dataDir">;
@@ -131,21 +131,18 @@ function heartbeat({ heartbeatUrl }: Answers): string {
 `;
 }
 
-function secretDirs({ alertmanager }: Answers): string {
-  if (!alertmanager?.secretDirs.length) return "";
-  return `
-[alert]
-  # Receivers may read the files in these directories, for keys such as password_file.
+function alert({ alertmanager, isNewInstallation }: Answers): string {
+  const secretDirs = alertmanager?.secretDirs.length
+    ? `  # Receivers may read the files in these directories, for keys such as password_file.
   secret-dirs = ${quoted(alertmanager.secretDirs)}
-`;
-}
-
-function defaults({ isNewInstallation }: Answers): string {
-  if (isNewInstallation !== true) return "";
-  return `# The recommended settings of this release. Keys in this file override them, and an upgrade keeps them.
-defaults = ${quoted(LATEST_DEFAULTS)}
-
-`;
+`
+    : "";
+  const keys = (isNewInstallation ? PREFERENCES : "") + secretDirs;
+  return keys === ""
+    ? ""
+    : `
+[alert]
+${keys}`;
 }
 
 function receiver({ receiver, isRouted }: Answers): string {

@@ -1,6 +1,7 @@
 /** Recognizes the configuration files that packages have shipped. */
 
 import { createHash } from "node:crypto";
+import { PREFERENCES_SECTION } from "#config/preferences.ts";
 
 /** The SHA-256 of each file. Never remove one, because an upgrade keeps the installed file. */
 const CHECKSUMS: ReadonlySet<string> = new Set([
@@ -12,7 +13,10 @@ const CHECKSUMS: ReadonlySet<string> = new Set([
 
 /** A changed comment counts as an edit, because `init` replaces an unedited file without a copy. */
 export function isPackagedFile(text: string): boolean {
-  // `after-install.sh` adds the line with `defaults`, and the Dockerfile an empty last line.
-  const shipped = text.replace(/^defaults = ".*"\n\n/, "").trimEnd();
+  // `after-install.sh` adds the section, or used to add `defaults`. The Dockerfile adds an empty line.
+  const shipped = text
+    .replace(/^defaults = ".*"\n\n/, "")
+    .replace(PREFERENCES_SECTION, "")
+    .trimEnd();
   return CHECKSUMS.has(createHash("sha256").update(shipped).digest("hex"));
 }

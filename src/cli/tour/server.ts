@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Server, Subprocess } from "bun";
 import { type ApiClient, createClient } from "#api/client.ts";
-import { LATEST_DEFAULTS } from "#config/recommended.ts";
+import { PREFERENCES } from "#config/preferences.ts";
 import { SERVICES } from "#domain/service-names.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 
@@ -44,8 +44,7 @@ export async function availablePorts(httpPort: number): Promise<ServerPorts> {
 
 export function configuration(directory: string, ports: ServerPorts, ntfyUrl: string): string {
   const path = (name: string): string => JSON.stringify(join(directory, name));
-  return `defaults = "${LATEST_DEFAULTS}"
-hostname = "${HOST}"
+  return `hostname = "${HOST}"
 data_dir = ${path("data")}
 default-retention-policy = "autogen"
 
@@ -57,7 +56,7 @@ default-retention-policy = "autogen"
 [rpc]
   bind-address = "${HOST}:${ports.rpc}"
 [alert]
-  charts = false
+${PREFERENCES}  charts = false
 [replay]
   dir = ${path("replay")}
 [logging]

@@ -14,7 +14,8 @@ export const globals = defineSection({
     data_dir: text("", { doc: "Directory for all data. It is created if it does not exist." }),
     defaults: text("1.0", {
       oneOf: ["1.0", "1.4", "1.5", "1.6", "1.7", "1.8", "1.9", "1.10"],
-      doc: "Turns on the recommended settings of the given Kapacitor release. Run `kapacitord config` to see these settings. For a new installation, set `1.10` on all members.",
+      isHidden: true,
+      doc: "From `1.4` on, it implies the keys of `[alert]` that `init` writes.",
     }),
     "skip-config-overrides": flag(false, {
       doc: "Ignore settings that were changed through the API.",

@@ -352,6 +352,7 @@ describe("the file", () => {
     ["the package of 0.1.0", shippedBy("0.1.0")],
     ["the package of 1.0.0", shippedBy("1.0.0")],
     ["the packages of 1.1.0 to 1.4.0", shippedBy("1.1.0")],
+    ["a new installation", afterInstall()],
     ["a new installation of 1.4.0", `defaults = "1.4"\n\n${shippedBy("1.1.0")}`],
   ])("from %s is filled in once without force", async (_, text) => {
     const path = join(home, "packaged.conf");
@@ -390,7 +391,13 @@ describe("the file", () => {
   });
 });
 
-test("defaults = 1.7 gives a packaged file the settings of init, and explicit keys still win", () => {
+/** The packaged file with the keys that the package's script adds. */
+function afterInstall() {
+  const script = readFileSync("src/cli/host/after-install.sh", "utf8");
+  return initialConfig(PACKAGED) + /<<'KEYS'\n(.*)KEYS\n/s.exec(script)[1];
+}
+
+test("the package's keys and defaults give a packaged file the settings of init, and explicit keys still win", () => {
   const load = (text, environment = {}) => {
     const { defaults: _, ...config } = loadConfig({
       file: { path: "k.conf", text },
@@ -401,16 +408,17 @@ test("defaults = 1.7 gives a packaged file the settings of init, and explicit ke
   const packaged = initialConfig(PACKAGED);
   const written = load(initialConfig({ ...PACKAGED, isNewInstallation: true }));
   expect(load(packaged)).not.toEqual(written);
+  expect(load(afterInstall())).toEqual(written);
   expect(load(`defaults = "1.10"\n\n${packaged}`)).toEqual(written);
   expect(load(packaged, { KAPACITOR_DEFAULTS: "1.10" })).toEqual(written);
   const { alert } = load(`defaults = "1.10"\n${packaged}\n[alert]\nroute-topics = ["db"]`);
   expect([alert["route-topics"], alert["task-redundancy"]]).toEqual([["db"], 3]);
 });
 
-test("init names the recommended settings in one line", () => {
+test("init adds three preferences to the packaged file", () => {
   const keysOf = (settings) => Bun.TOML.parse(initialConfig(settings));
   expect(keysOf({ ...PACKAGED, isNewInstallation: true })).toEqual({
     ...keysOf(PACKAGED),
-    defaults: "1.10",
+    alert: { "route-topics": ["*"], "task-redundancy": 3, "subject-style": "summary" },
   });
 });

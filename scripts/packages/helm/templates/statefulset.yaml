@@ -64,6 +64,7 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [-config, /etc/kapacitor/config/kapacitor.conf]
           securityContext: {{- .Values.securityContext | default $container | toYaml | nindent 12 }}
+          {{- /* An earlier chart may have left this ConfigMap, on which the routing of alerts depends. */}}
           {{- if not (hasKey .Values.config "defaults") }}
           envFrom: [{configMapRef: {name: {{ $name }}-defaults, optional: true}}]
           {{- end }}
