@@ -185,10 +185,15 @@ export class TestCluster {
     return member;
   }
 
-  /** Adds a member through the first one that is running. */
+  /** Adds a member through the first one that is running, with a token if it is no longer new. */
   join(member: ClusterMember): void {
     const { url } = (this.members.find(({ process }) => process.pid > 0) ?? this.at(0)).process;
-    mustRun("kapacitorctl", "member", "add", "-url", url, member.process.rpcAddress);
+    const add = ["kapacitorctl", "member", "add", "-url", url, member.process.rpcAddress];
+    const { code, stderr } = cli(...add);
+    if (code === 0) return;
+    if (!stderr.includes("older than a day")) throw new Error(`${add.join(" ")}: ${stderr}`);
+    const token = mustRun("kapacitorctl", "member", "token", "-url", member.process.url).trim();
+    mustRun(...add, "-token", token);
   }
 
   at(index: number): ClusterMember {

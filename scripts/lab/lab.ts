@@ -15,7 +15,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { createServer } from "node:net";
+import { createServer, isIP } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { RUNTIME_ENVIRONMENT } from "#cli/process/runtime-environment.ts";
@@ -233,11 +233,14 @@ function configOf(member: Member, options: MemberOptions): string {
       : `[[influxdb]]\n  enabled = true\n  name = "default"\n  urls = ["${options.influxUrl}"]
   subscriptions-sync-interval = "2s"
   ${options.influx ?? ""}`;
+  // Tests manage a member in a network namespace from outside, and thus from another host.
+  const isRemote = isIP(member.host) !== 0 && !/^(127\.|0\.0\.0\.0$|::1?$)/.test(member.host);
   return `hostname = "${member.host}"
 data_dir = ${at("data")}
 [http]
   bind-address = "${member.host}:${member.apiPort}"
   log-enabled = false
+  ${isRemote ? 'anonymous-access = "unrestricted"' : ""}
   ${options.http ?? ""}
 [cluster]
   bind-address = "${member.host}:${member.gossipPort}"

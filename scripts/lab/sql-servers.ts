@@ -148,7 +148,8 @@ function commandsOf(kind: SqlKind, directory: string, port: number, hasTls: bool
     return {
       client: [`${MYSQL_BIN}/mysql`, ...login],
       init: [program, ...small, "--initialize-insecure", `--init-file=${accounts}`],
-      serve: [program, ...small, "--mysqlx=OFF", ...listen, ...tls],
+      // MySQL otherwise offers TLS with a certificate of its own.
+      serve: [program, ...small, "--mysqlx=OFF", ...listen, ...(hasTls ? tls : ["--tls-version="])],
     };
   }
   const small = [...common, "--innodb-log-file-size=8M"];

@@ -3,6 +3,10 @@
 /** The handler kind that sends for every type of integration. */
 export const INTEGRATION_KIND = "alertmanager-receiver";
 
+/** The keys that decide where an integration connects. */
+export const ADDRESS_KEY =
+  /^(url|api_url|app_url|webhook_url|smarthost|.*\.(proxy|token)_url)(_file)?$/;
+
 export interface TemplateFile {
   /** The path for error messages. */
   readonly name: string;

@@ -1,6 +1,5 @@
 /**
- * Who may call an endpoint when authentication is enabled. This file loads no schema, because writes
- * and pings bypass the router.
+ * Who may call an endpoint. This file loads no schema, because writes and pings bypass the router.
  */
 
 /** The least permission that an endpoint needs, or one of the rules described here. */
@@ -17,16 +16,59 @@ export type Access =
   | "admin"
   | "read"
   | "respond"
-  /** `api`, or `team:NAME`. The route confines such a caller to that team. */
+  /** `api`, or `team:NAME`. The endpoint's `owner` confines such a caller to that team. */
   | "team"
+  /** `respond`, or `team:NAME` for the team's own rotas and people. */
+  | "oncall"
   | "api"
   | "config_api"
   | "write_points"
   | "post_alerts"
   | "all";
 
+/** The hosts that may call an endpoint while authentication is disabled. */
+export type Hosts =
+  | "any"
+  /** Only the server's own host. */
+  | "own"
+  /** Any host, unless the request adds a program or a file path, or takes a secret. */
+  | "by-content";
+
+/** What an endpoint acts on, which decides who owns its target. See `teams/target-owners.ts`. */
+export type Owner =
+  /** All teams share the target, as with alerts and silences, or the endpoint has none. */
+  | "nobody"
+  /** The target belongs to the server, and not to a team. */
+  | "server"
+  /** The team in the body or the query. */
+  | "named-team"
+  /** The person in the path, who must be the caller. */
+  | "self"
+  | "person"
+  | "rota"
+  | "handler"
+  | "script"
+  | "check-in"
+  | "new-swap"
+  | "swap-request"
+  | "swap";
+
+type TeamAccess = "respond" | "team" | "oncall";
+type ServerAccess = "api" | "config_api" | "admin" | "all";
+
+/**
+ * What an endpoint must declare. One that does more than read or ingest names its `hosts`, and one
+ * that admits the users of a team names its `owner`.
+ */
+export type Needs =
+  | { readonly access: TeamAccess; readonly hosts: Hosts; readonly owner: Owner }
+  | { readonly access: ServerAccess; readonly hosts: Hosts }
+  | { readonly access: Exclude<Access, TeamAccess | ServerAccess> };
+
 export interface AccessRule {
   readonly access: Access;
+  readonly hosts?: Hosts;
+  readonly owner?: Owner;
   /**
    * When no credentials are needed: `profiling` with `[http] pprof-enabled`, and the others for
    * requests from the server's own host while there is no administrator.
@@ -34,7 +76,7 @@ export interface AccessRule {
   readonly openFor?: "profiling" | "first-user" | "first-join";
   /** `[http] anonymous-access = "alerts"` allows it, although it needs another permission. */
   readonly allowsAnonymous?: true;
-  /** With this query parameter, the endpoint is only for administrators. */
+  /** With this query parameter, the endpoint is only for administrators, or the own host. */
   readonly adminQuery?: readonly [name: string, value: string];
 }
 

@@ -80,6 +80,8 @@ export const endpoints = {
   "POST /alerts/acks": {
     id: "changeAcks",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     summary: "Acknowledges, unacknowledges or reassigns firing alerts, or adds a note.",
     body: AckBody,
     response: object({
@@ -101,6 +103,8 @@ export const endpoints = {
   "POST /alerts/ends": {
     id: "resolveAlerts",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     summary: "Resolves firing alerts whose task was deleted, disabled or changed.",
     body: ResolveBody,
     response: object({ ended: list(object({ topic: string(), event: string() })) }),

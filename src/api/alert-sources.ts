@@ -229,6 +229,8 @@ export const endpoints = {
   "POST /alert-sources/preview": {
     id: "previewAlertSource",
     access: "team",
+    hosts: "any",
+    owner: "nobody",
     summary:
       "Converts a sample request body or email to alerts, and returns the alerts without raising them.",
     body: SourceSample,
@@ -247,6 +249,8 @@ export const endpoints = {
   "DELETE /alert-sources/rejections": {
     id: "dismissRejectedAlerts",
     access: "respond",
+    hosts: "any",
+    owner: "server",
     summary: "Dismisses the reports of rejected alerts.",
     query: query({ sender: string("The sender whose report is dismissed. Default: all senders.") }),
   },
@@ -288,6 +292,8 @@ export const endpoints = {
   "DELETE /check-ins/:job": {
     id: "deleteCheckIn",
     access: "respond",
+    hosts: "any",
+    owner: "check-in",
     summary: "Stops watching a job, and resolves its alerts.",
     query: query({ instance }),
     errors: [404],

@@ -147,6 +147,8 @@ export const endpoints = {
   "POST /api/v2/silences": {
     id: "saveAlertmanagerSilence",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     atRoot: true,
     stringErrors: true,
     summary:
@@ -169,6 +171,8 @@ export const endpoints = {
   "DELETE /api/v2/silence/:id": {
     id: "expireAlertmanagerSilence",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     atRoot: true,
     stringErrors: true,
     summary: "Expires a silence.",
@@ -230,6 +234,7 @@ export const endpoints = {
   "POST /-/reload": {
     id: "reload",
     access: "all",
+    hosts: "any",
     allowsAnonymous: true,
     atRoot: true,
     summary: "Reloads this member's configuration and load directory, like SIGHUP.",

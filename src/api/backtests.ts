@@ -159,6 +159,8 @@ export const endpoints = {
   "POST /backtests": {
     id: "runBacktest",
     access: "team",
+    hosts: "by-content",
+    owner: "script",
     summary:
       "Returns the alerts that a script would have raised on a recording or on InfluxDB data.",
     body: BacktestBody,
@@ -168,6 +170,8 @@ export const endpoints = {
   "POST /backtests/preview": {
     id: "previewQueries",
     access: "team",
+    hosts: "by-content",
+    owner: "script",
     summary: "Runs the SQL queries of a script once, and returns their first rows.",
     body: object({
       script: string(),
@@ -180,6 +184,8 @@ export const endpoints = {
   "GET /backtests/:name": {
     id: "getBacktestProgress",
     access: "team",
+    hosts: "any",
+    owner: "nobody",
     summary: "Shows the progress of a running backtest.",
     response: object({ read: number("The fraction of the work that is done, from 0 to 1.") }),
     errors: [404],
@@ -187,6 +193,8 @@ export const endpoints = {
   "POST /backtests/case": {
     id: "createTestCase",
     access: "team",
+    hosts: "by-content",
+    owner: "script",
     summary:
       "Runs a backtest, and turns the data around its first alert into a test case for `kapacitor test`.",
     body: BacktestBody,

@@ -175,6 +175,7 @@ export const endpoints = {
   "POST /cluster/members": {
     id: "addMember",
     access: "api",
+    hosts: "own",
     summary:
       "Adds a member to the cluster, and responds once the new member has the status `alive`.",
     body: object({
@@ -190,6 +191,7 @@ export const endpoints = {
   "DELETE /cluster/members/:id": {
     id: "removeMember",
     access: "api",
+    hosts: "own",
     summary: "Removes a member from the cluster, whether or not it is running.",
     pattern: "/cluster/members/*",
     query: query({
@@ -201,18 +203,21 @@ export const endpoints = {
   "POST /cluster/key": {
     id: "encryptCluster",
     access: "api",
+    hosts: "own",
     summary: "Encrypts cluster traffic with a new generated key, which replaces any earlier one.",
     errors: [500],
   },
   "DELETE /cluster/key": {
     id: "decryptCluster",
     access: "api",
+    hosts: "own",
     summary: "Turns off the encryption of cluster traffic by discarding the generated key.",
     errors: [500],
   },
   "POST /cluster/tokens": {
     id: "createJoinToken",
     access: "api",
+    hosts: "own",
     openFor: "first-join",
     summary:
       "Creates a single-use join token, which lets another member add this server to its cluster.",
@@ -221,6 +226,7 @@ export const endpoints = {
   "POST /cluster/resume": {
     id: "resumeNotifications",
     access: "api",
+    hosts: "any",
     summary:
       "Resumes notifications on a server that was removed from its cluster. The server then sends them as a standalone server.",
   },

@@ -217,6 +217,8 @@ export const endpoints = {
   "GET /definitions": {
     id: "exportDefinitions",
     access: "team",
+    hosts: "by-content",
+    owner: "named-team",
     summary:
       "Returns a team's definitions, such as its tasks and rotas, grouped by kind. The response includes secrets.",
     query: query({
@@ -261,6 +263,7 @@ export const endpoints = {
   "POST /definitions/check": {
     id: "checkDefinitions",
     access: "api",
+    hosts: "any",
     summary: "Validates a set of related definitions, and lists those that would be rejected.",
     query: query({ force: flag("Accepts handlers whose services are not configured.") }),
     body: DefinitionSet,
@@ -270,6 +273,8 @@ export const endpoints = {
   "POST /definitions/plan": {
     id: "planDefinitions",
     access: "team",
+    hosts: "by-content",
+    owner: "named-team",
     summary:
       "Compares the definitions in the request with those on the server, like `kapacitor diff`. The response lists what would change if you applied the request.",
     query: query({
@@ -297,6 +302,8 @@ export const endpoints = {
   "POST /definitions/apply": {
     id: "applyDefinitions",
     access: "team",
+    hosts: "by-content",
+    owner: "named-team",
     summary:
       "Applies the definitions in the request, like `kapacitor apply`. Either all changes are made, or none are.",
     query: query({

@@ -1,7 +1,7 @@
 /** The description of an endpoint, and the query parameters that endpoints share. */
 
 import { type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
-import type { AccessRule } from "./access.ts";
+import type { AccessRule, Needs } from "./access.ts";
 import { integer, string } from "./scalars.ts";
 import { list, object } from "./schema.ts";
 
@@ -40,7 +40,7 @@ export interface Endpoint extends AccessRule {
 }
 
 /** Keyed by method and path below the API root, such as `GET /tasks/:id`. */
-export type Endpoints = Readonly<Record<`${string} /${string}`, Endpoint>>;
+export type Endpoints = Readonly<Record<`${string} /${string}`, Endpoint & Needs>>;
 
 /** Query parameters, all of which are optional. Lists are repeated parameters. */
 export const query = <T extends TProperties>(parameters: T) => Type.Partial(object(parameters));

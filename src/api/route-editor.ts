@@ -154,6 +154,8 @@ export const endpoints = {
   "GET /alerts/routes/export": {
     id: "exportRouteFile",
     access: "team",
+    hosts: "any",
+    owner: "named-team",
     summary:
       "Returns the text of one alertmanager.yml. Each secret is replaced with a reference to its stored value.",
     query: query({ team: TEAM }),
@@ -181,6 +183,8 @@ export const endpoints = {
   "PATCH /alerts/routes/file": {
     id: "editRouteFile",
     access: "team",
+    hosts: "by-content",
+    owner: "named-team",
     summary:
       "Changes a route or a receiver in alertmanager.yml. If the file does not exist yet, adding a receiver creates it.",
     body: RouteEditBody,
@@ -190,6 +194,8 @@ export const endpoints = {
   "POST /alerts/routes/preview": {
     id: "previewRouteEdit",
     access: "team",
+    hosts: "by-content",
+    owner: "named-team",
     summary:
       "Validates an edit to alertmanager.yml, and lists the firing alerts that would go to different receivers.",
     body: RouteEditBody,
@@ -200,6 +206,8 @@ export const endpoints = {
   "POST /alerts/routes/tests": {
     id: "testReceiver",
     access: "team",
+    hosts: "any",
+    owner: "named-team",
     summary: "Sends a test to each integration of a receiver, and to whoever is on call.",
     body: object({ team: optional(TEAM), name: string() }),
     response: object({ results: list(object({ target: string(), error: string() })) }),

@@ -156,6 +156,8 @@ export const endpoints = {
   "POST /alerts/silences": {
     id: "createSilence",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     summary: "Creates a silence with either an end time or a duration.",
     body: SilenceBody,
     response: Silence,
@@ -174,6 +176,8 @@ export const endpoints = {
   "PATCH /alerts/silences/:id": {
     id: "extendSilence",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     summary: "Changes the end of a silence that has not expired. It keeps its ID and its author.",
     query: CHANGE_QUERY,
     body: object({
@@ -188,6 +192,8 @@ export const endpoints = {
   "DELETE /alerts/silences/:id": {
     id: "expireSilence",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     summary: "Expires a silence. It stays in the list with the status expired.",
     query: CHANGE_QUERY,
     errors: [404],
@@ -209,6 +215,7 @@ export const endpoints = {
   "PUT /silences/plans/:id": {
     id: "saveRecurringSilence",
     access: "api",
+    hosts: "any",
     summary: "Creates or replaces a recurring silence.",
     body: RecurringSilenceBody,
     response: RecurringSilence,
@@ -217,6 +224,7 @@ export const endpoints = {
   "DELETE /silences/plans/:id": {
     id: "deleteRecurringSilence",
     access: "api",
+    hosts: "any",
     summary: "Deletes a recurring silence, and expires the silences that were created from it.",
     errors: [404],
   },

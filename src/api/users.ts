@@ -103,6 +103,7 @@ export const endpoints = {
   "GET /users": {
     id: "listUsers",
     access: "api",
+    hosts: "any",
     summary: "Lists users by name. All user operations respond with 501 if [auth] is not enabled.",
     query: query(PAGING),
     response: object({ users: list(ListedUser) }),
@@ -111,6 +112,7 @@ export const endpoints = {
   "POST /users": {
     id: "createUser",
     access: "admin",
+    hosts: "any",
     openFor: "first-user",
     summary: "Creates a user.",
     body: UserBody,
@@ -120,6 +122,7 @@ export const endpoints = {
   "GET /users/:name": {
     id: "getUser",
     access: "api",
+    hosts: "any",
     summary: "Shows a user.",
     pattern: "/users/*",
     response: User,
@@ -128,6 +131,7 @@ export const endpoints = {
   "PATCH /users/:name": {
     id: "updateUser",
     access: "admin",
+    hosts: "any",
     summary: "Updates a user. Omitted properties are left unchanged.",
     pattern: "/users/*",
     body: UserBody,
@@ -137,6 +141,7 @@ export const endpoints = {
   "DELETE /users/:name": {
     id: "deleteUser",
     access: "admin",
+    hosts: "any",
     summary:
       "Deletes a user, if it exists, and revokes its API tokens. Deleting a single sign-on user, such as oidc:eva, signs that user out.",
     pattern: "/users/*",
@@ -150,6 +155,7 @@ export const endpoints = {
   "POST /users/share": {
     id: "shareUsers",
     access: "admin",
+    hosts: "any",
     summary:
       "Turns this member's local users into cluster-wide users. The users and their API tokens are then valid on all members. Existing users with the same names are replaced.",
     body: object({ names: list(string()) }),
@@ -159,6 +165,7 @@ export const endpoints = {
   "GET /accounts": {
     id: "listAccounts",
     access: "admin",
+    hosts: "any",
     summary:
       "Lists the users that have a password, and the known single sign-on users. Each entry shows the on-call person that the user is linked to.",
     response: object({ accounts: list(Account) }),
@@ -166,6 +173,7 @@ export const endpoints = {
   "PATCH /accounts/:name": {
     id: "linkAccount",
     access: "admin",
+    hosts: "any",
     summary: "Links a user account to a person in the on-call schedules.",
     body: object({
       person: string(
@@ -177,12 +185,14 @@ export const endpoints = {
   "GET /tokens": {
     id: "listTokens",
     access: "admin",
+    hosts: "any",
     summary: "Lists API tokens by name. Only administrators can manage tokens.",
     response: object({ tokens: list(ApiToken) }),
   },
   "POST /tokens": {
     id: "createToken",
     access: "admin",
+    hosts: "any",
     summary: "Creates an API token.",
     body: ApiTokenBody,
     response: NewApiToken,
@@ -191,6 +201,7 @@ export const endpoints = {
   "DELETE /tokens/:id": {
     id: "revokeToken",
     access: "admin",
+    hosts: "any",
     summary: "Revokes an API token.",
     errors: [403, 404],
   },
@@ -217,6 +228,8 @@ export const endpoints = {
   "PUT /sessions/password": {
     id: "changePassword",
     access: "respond",
+    hosts: "any",
+    owner: "nobody",
     summary: "Changes the current user's password, and ends all their sessions.",
     body: object({ current: string(), password: string() }),
     errors: [400, 403],

@@ -5,6 +5,7 @@ import type { JsonRecord } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS, type Kind } from "#definitions/kinds/registry.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { Owned } from "./owners.ts";
 import type { DefinitionServices } from "./ports.ts";
 import type { Keys } from "./store.ts";
 import { STORES } from "./stores/registry.ts";
@@ -54,4 +55,23 @@ export async function readCurrent(
     }
   }
   return found;
+}
+
+/** True if the server has a definition that is neither a silence nor loaded from a file. */
+export function hasApiDefinitions(services: DefinitionServices): boolean {
+  const nowMs = services.clock.now().ms;
+  const isLoaded = (owned: Owned | undefined) =>
+    !owned || services.owners.fileOf(owned) !== undefined;
+  return KINDS.filter((kind) => kind !== "silence").some((kind) =>
+    Iterator.from(STORES[kind].rows("all", services)).some(
+      // The key of a task is its ID, which saves evaluating the script.
+      (row) =>
+        !isLoaded(
+          row &&
+            (kind === "task"
+              ? { kind, key: Object(row).id }
+              : DESCRIPTORS[kind].actual({ ...row }, nowMs)),
+        ),
+    ),
+  );
 }

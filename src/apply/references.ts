@@ -19,6 +19,8 @@ export interface Notifier extends Pick<HandlerSpec, "kind"> {
   readonly where: string;
   /** Names are in lower case, because handlers ignore their case. */
   readonly options: readonly (readonly [name: string, value: unknown])[];
+  /** The options as they were given. */
+  readonly given: unknown;
   /** The files that an integration reads. */
   readonly files: readonly string[];
 }
@@ -35,6 +37,7 @@ export async function sendersOf({ kind, name, body }: Declared): Promise<readonl
       key.toLowerCase(),
       value,
     ]),
+    given: given["options"],
     where,
     files,
   });

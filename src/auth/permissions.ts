@@ -5,7 +5,8 @@
  *   through `exec`.
  * - `read` (an extension): read-only access, with secrets redacted.
  * - `respond` (an extension): `read`, and also acknowledging, silencing, paging and swapping shifts.
- * - `team:NAME` (an extension): `read`, and applying that team's definitions.
+ * - `team:NAME` (an extension): `read`, applying that team's definitions, and managing its swaps
+ *   and time off.
  * - `config_api`: the configuration.
  * - `write_points`: writes to any database. `write_points:DB` (an extension) allows only one.
  * - `post_alerts` (an extension): only submits alerts and check-ins.
@@ -81,6 +82,8 @@ export interface Principal {
   readonly name: string;
   readonly isAdmin: boolean;
   readonly permissions: readonly Permission[];
+  /** Set without authentication for a request from another host. See `teams/host-limits.ts`. */
+  readonly isOtherHost?: true;
   /** Set if the member shares users with others, but this account is valid only here. */
   readonly isLocal?: true;
   /** Set for a single sign-on user. See `external-users.ts`. */
@@ -147,6 +150,8 @@ function grants(permission: Permission, access: Access): boolean {
       return permission === "respond" || grants(permission, "team");
     case "team":
       return permission === "api" || isTeamPermission(permission);
+    case "oncall":
+      return permission === "respond" || grants(permission, "team");
     case "respond":
       return permission === "api";
     case "post_alerts":

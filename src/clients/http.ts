@@ -4,6 +4,8 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
+import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
+import { percentDecode } from "#lib/http/percent-decode.ts";
 import { REDIRECTS_MAX } from "./limits.ts";
 
 type HeaderMap = Readonly<Record<string, string>>;
@@ -71,7 +73,13 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
     const target: HttpRoute = route === undefined ? { url } : await route(url);
     const sent = target.headers === undefined ? headers : { ...headers, ...target.headers };
-    const init: BunFetchRequestInit = { method, body, headers: sent, redirect, signal };
+    const init: BunFetchRequestInit = {
+      method,
+      body,
+      headers: marked(sent, url),
+      redirect,
+      signal,
+    };
     // The runtime's idle timer would cut off a longer time limit after about five minutes.
     if (signal !== null) init.timeout = false;
     if (tls !== undefined) init.tls = tls;
@@ -90,6 +98,15 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
     url = next.href;
   }
   throw new RedirectError(`more than ${REDIRECTS_MAX} redirects`);
+}
+
+/**
+ * Any host can make the server send to its own API, as with a webhook. The mark makes such a request
+ * count as forwarded, so that it does not get the rights of the server's own host.
+ */
+function marked(headers: HeaderMap, url: string): HeaderMap {
+  const mayBeOwnApi = /\/kapacitor\/v1/i.test(percentDecode(URL.parse(url)?.pathname ?? ""));
+  return mayBeOwnApi ? { ...headers, [NOTIFICATION_MARK.name]: NOTIFICATION_MARK.value } : headers;
 }
 
 function redirectTarget(response: Response, from: string, policy: RedirectPolicy): URL | undefined {

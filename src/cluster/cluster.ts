@@ -57,14 +57,14 @@ export interface ClusterSetup extends SwimSetup {
    * Returns the reason for rejecting a join offer with this token, or `undefined` to accept it. By
    * default, all offers are accepted.
    */
-  readonly rejectJoin?: (token: string | undefined) => string | undefined;
+  readonly rejectJoin?: (token: string | undefined, clusterId: string) => string | undefined;
   /**
    * Returns a reason not to add the server at the address. It runs before the offer, because a
    * server that has joined stops sending notifications when it is removed again.
    */
   readonly rejectMember?: (rpcAddress: string) => Promise<string | undefined>;
   /** True if this member joins a cluster only with a token. */
-  readonly needsToken?: boolean;
+  readonly needsToken?: () => boolean;
   /** Issues a join token for a member that knows the join secret. */
   readonly issueToken?: () => string;
   /** Returns the valid join token that this member has issued under the ID. */
@@ -176,8 +176,8 @@ export class Cluster implements Membership {
    * skip the join and act as a member towards it.
    */
   get acceptsTraffic(): boolean {
-    const { needsToken = false } = this.#setup;
-    return this.#swim.initialized || !needsToken || this.keys.state.key !== null;
+    const { needsToken } = this.#setup;
+    return this.#swim.initialized || this.keys.state.key !== null || !needsToken?.();
   }
 
   /** Set after `open` if there is a join secret. The caller starts it. */
@@ -305,7 +305,7 @@ export class Cluster implements Membership {
       clusterIdChanged: () => this.#clusterIdChanged(),
       caughtUp: async (member) => this.#setup.caughtUp?.(member),
       handOver: (why) => this.#handOver(why),
-      rejectJoin: (token) => this.#setup.rejectJoin?.(token),
+      rejectJoin: (token, clusterId) => this.#setup.rejectJoin?.(token, clusterId),
       rejectMember: async (address) => this.#setup.rejectMember?.(address),
     });
     this.#join = join;

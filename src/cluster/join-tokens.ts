@@ -1,7 +1,7 @@
 /**
  * One-time tokens that authorize `member add` to add this member to a cluster.
  *
- * Members adopt each other's handlers and tasks, so a member with API authentication must not join
+ * Members adopt each other's handlers and tasks, so a server that is in use must not join
  * just anyone who can reach its RPC port. Encryption keys or certificates normally authenticate the
  * caller. Without them, a token is required. Tokens are short-lived and kept only in memory.
  */
@@ -16,7 +16,7 @@ const TOKEN_BYTES = 24;
 /** Lists the possible causes, so that the response reveals nothing about the token. */
 export const TOKEN_REJECTED =
   "the token was rejected because it belongs to another member, has expired or was already used. " +
-  "Create a new one: kapacitorctl member token -url http://USER:PASSWORD@NEW_MEMBER:9092";
+  "Create a new one with kapacitorctl member token on the new member's host";
 
 /** Names a token in an encrypted join without revealing it. */
 export function tokenIdOf(token: string): string {
@@ -65,11 +65,13 @@ export class JoinTokens {
     return undefined;
   }
 
-  /** Validates a token and consumes it. */
-  consume(token: string | undefined): boolean {
+  /** Validates a token and consumes it. `isStranger` requires one from this caller in any case. */
+  consume(token: string | undefined, isStranger = false): boolean {
     const until = token === undefined ? undefined : this.#issued.get(token)?.untilMs;
     if (token !== undefined) this.#issued.delete(token);
-    return !this.isRequired || (until !== undefined && until > this.#clock.monoMs());
+    return (
+      !(this.isRequired || isStranger) || (until !== undefined && until > this.#clock.monoMs())
+    );
   }
 
   revokeIssuedTo(user: string): void {

@@ -89,7 +89,7 @@ export interface JoinDeps {
   /** Hands off pending work, with a timeout. Never rejects. */
   handOver(why: "leaving" | "removed"): Promise<void>;
   /** See `ClusterSetup.rejectJoin`. */
-  rejectJoin(token: string | undefined): string | undefined;
+  rejectJoin(token: string | undefined, clusterId: string): string | undefined;
   /** See `ClusterSetup.rejectMember`. */
   rejectMember(rpcAddress: string): Promise<string | undefined>;
 }
@@ -219,7 +219,8 @@ export class Join {
     if (decision.kind === "yields") return { ok: true, yields: true, id };
     if (decision.kind === "adopt") {
       const error =
-        this.#deps.rejectJoin(offer.token) ?? (prepare && (await prepare(offer.clusterId)));
+        this.#deps.rejectJoin(offer.token, offer.clusterId) ??
+        (prepare && (await prepare(offer.clusterId)));
       if (error !== undefined) {
         log.warn("refused a request to join a cluster", { member: offer.adder, err: error });
         return { ok: false, error };

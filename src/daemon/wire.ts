@@ -5,6 +5,7 @@
  * last, so that it never responds from a half-started daemon.
  */
 
+import { hasApiDefinitions } from "#apply/current.ts";
 import { LoadDirectory } from "#apply/load/load-directory.ts";
 import type { Cluster } from "#cluster/cluster.ts";
 import { SettingsChanges } from "#cluster/replication/settings-changes.ts";
@@ -94,6 +95,8 @@ export async function wire(
     closers,
   );
   const { engine, tasks } = features;
+  cluster.joinHistory.isInUse = () =>
+    base.overrides.storedKeys().size > 0 || hasApiDefinitions(tasks.transactions.services);
   registry.statistics.push(() => clusterStatistics(cluster, features.delivery.stamps));
   const [role, importDir] = [options.alertmanager, config.storage["alertmanager-dir"]];
   const imports =

@@ -257,6 +257,7 @@ export interface NodeSpec<Options> {
    * write data. A function returns an error for a use that exceeds this.
    */
   readonly forTeams?: NodeType["forTeams"];
+  readonly hostUses?: NodeType["hostUses"];
   readonly expand?: (call: ExpandCall) => NodeDefinition;
   readonly doc: string;
   /**

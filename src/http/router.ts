@@ -9,6 +9,7 @@ import { type Operation, operationOf } from "#api/operations.ts";
 import { restoreSegments } from "#domain/http/query-segments.ts";
 import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import { InvalidAlertsError } from "#posted-alerts/submit.ts";
+import { authorizeTarget, type Target } from "#teams/target-owners.ts";
 import {
   asApiError,
   asJsonString,
@@ -18,7 +19,7 @@ import {
   reworded,
   unknown,
 } from "./errors.ts";
-import { checkAccess, checksAccess, type Visit } from "./middleware/access.ts";
+import { checkAccess, checkHost, checksAccess, type Visit } from "./middleware/access.ts";
 import { auditRequest, isAudited } from "./middleware/audit.ts";
 import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
@@ -137,6 +138,7 @@ async function admit(request: Request, operation: Operation): Promise<void> {
   if (request.method !== operation.method) throw notFound();
   visit.postsAlerts = receivesAlerts(operation.access);
   if (checksAccess(services)) visit.user = await checkAccess(visit, operation, services);
+  visit.user = checkHost(visit, operation, services);
   visit.operation = operation;
 }
 
@@ -227,17 +229,20 @@ function addRoute(plugin: Elysia, route: Route): void {
 async function respond(
   route: Route,
   operation: Operation,
-  call: RouteRequest,
+  call: RouteRequest & Target,
   { services, cache, throttle }: Shared,
 ): Promise<Response> {
   const isList = operation.method === "GET" && !/\/[:*][^/]*$/.test(operation.pattern);
   const turn = isList ? throttle.acquire() : undefined;
   if (turn !== undefined) await turn;
-  const run = async (): Promise<Response> =>
-    responseOf(await route.handler(call, services), operation);
+  const handle = (): unknown => {
+    if (operation.owner !== undefined) authorizeTarget(operation.owner, call, services);
+    return route.handler(call, services);
+  };
+  const run = async (): Promise<Response> => responseOf(await handle(), operation);
   if (!isAudited(operation)) return operation.cacheable ? cache.respond(call, run) : run();
   try {
-    const reply = await route.handler(call, services);
+    const reply = await handle();
     const response = responseOf(reply, operation);
     auditRequest(services.log, call, operation, { status: response.status, reply });
     return response;

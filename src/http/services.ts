@@ -71,6 +71,8 @@ export interface HttpSettings {
   readonly authEnabled: boolean;
   /** `anonymous-access` is `alerts`. It has no effect with authentication. */
   readonly limitsAnonymous?: boolean;
+  /** `anonymous-access` is `unrestricted`. */
+  readonly trustsAllHosts?: boolean;
   /** Set in the `alertmanager` role. `reword` names flags and variables instead of keys. */
   readonly alertmanager?:
     | { readonly routePrefix: string; readonly reword: (message: string) => string }

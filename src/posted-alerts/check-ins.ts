@@ -314,11 +314,16 @@ export class CheckIns {
    * false for an unknown job.
    */
   async delete(job: string, instance = ""): Promise<boolean> {
-    const { table } = this.#deps;
-    const own = table.get(keyOf({ job, instance }));
-    const all = own ? [own] : table.list().filter((one) => instance === "" && one.job === job);
+    const all = this.select(job, instance);
     await Promise.all(all.map((checkIn) => this.#remove(checkIn)));
     return all.length > 0;
+  }
+
+  /** The check-ins that `delete` would remove. */
+  select(job: string, instance = ""): readonly CheckIn[] {
+    const { table } = this.#deps;
+    const own = table.get(keyOf({ job, instance }));
+    return own ? [own] : table.list().filter((one) => instance === "" && one.job === job);
   }
 
   async #remove(checkIn: CheckIn): Promise<void> {

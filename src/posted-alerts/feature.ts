@@ -18,6 +18,7 @@ export interface PostedAlertFeature {
     | "recordDeclared"
     | "start"
     | "delete"
+    | "select"
     | "list"
     | "declare"
     | "undeclare"

@@ -15,7 +15,21 @@ import type { TaskType, Var } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
 import { checked } from "./request-body.ts";
 
+/** A task, or without `vars` a template. */
+export interface Scripted {
+  readonly script: string;
+  readonly vars?: unknown;
+}
+
+/** Throws to reject a change. It is called under the lock, so `before` is what gets replaced. */
+export type AuthorizeScript = (
+  where: string,
+  before: Scripted | undefined,
+  after: Scripted,
+) => void;
+
 export interface TaskChange {
+  readonly authorize?: AuthorizeScript;
   readonly id: string;
   readonly templateId: string;
   readonly dbrps: readonly Dbrp[];
@@ -29,6 +43,7 @@ export interface TaskChange {
 }
 
 export interface TemplateChange {
+  readonly authorize?: AuthorizeScript;
   readonly id: string;
   readonly type: TaskType | "";
   readonly script: string;

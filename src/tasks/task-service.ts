@@ -384,6 +384,7 @@ export class TaskService {
       lastEnabled: change.status === "enabled" ? now : NEVER,
       ...notFromRule(script),
     });
+    change.authorize?.(`task ${id}`, undefined, task);
     if (change.cluster ?? (await this.#isSharedByDefault(id)))
       return this.#rows.save(undefined, task, { check, again: false });
     // Tasks that share a commit would otherwise all start at once, and delay incoming points.
@@ -435,6 +436,7 @@ export class TaskService {
       throw invalid(`task ${id} belongs to the cluster; delete it and define it again`);
     }
     const { task, script } = this.#merge(old, change);
+    change.authorize?.(`task ${id}`, old, task);
     const renamed = task.id !== id;
     if (renamed) checkId("task", task.id);
     if (renamed && this.get(task.id) !== undefined) {

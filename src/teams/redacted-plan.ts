@@ -8,9 +8,11 @@
 import type { DesiredState } from "#api/definitions.ts";
 import { planState, type StatePlan } from "#apply/apply.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
+import type { Definition } from "#definitions/definition.ts";
 import { type JsonRecord, text } from "#definitions/json.ts";
 import { redactOptions } from "#handlers/redaction/options.ts";
 import { redactScript, redactVars } from "#handlers/redaction/script.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { forbidden } from "#lib/request-error.ts";
 
@@ -35,6 +37,11 @@ export async function redactedPlan(
   return { ...plan, notes: [...notes, NOT_COMPARED], warnings: [...warnings, NOT_COMPARED] };
 }
 
+/** True if the definition has anything that a reader would not see. */
+export function hasSecrets({ kind, body }: Definition, services: DefinitionServices): boolean {
+  return encodeJson(redactBody(kind, body, services)) !== encodeJson(body);
+}
+
 /** Hides what the API's lists hide from a reader. Accepts a stored row, or a file that may be invalid. */
 function redactBody(kind: string, body: JsonRecord, { tasks }: DefinitionServices): JsonRecord {
   if (kind === "handler") return redactNotifier(body);
@@ -56,5 +63,8 @@ function redactBody(kind: string, body: JsonRecord, { tasks }: DefinitionService
 }
 
 function redactNotifier(notifier: JsonRecord): JsonRecord {
-  return { ...notifier, options: redactOptions(String(notifier["kind"]), notifier["options"]) };
+  const { kind, options } = notifier;
+  return options === undefined
+    ? notifier
+    : { ...notifier, options: redactOptions(String(kind), options) };
 }

@@ -459,3 +459,10 @@ describe("doctor", () => {
     expect(problems({ requiresLogin: true }, undefined)).toEqual([]);
   });
 });
+
+test("sign-in ignores spaces around the name", async () => {
+  const [member] = await new Members().start();
+  await member.must(undefined, "POST /users", { name: "eva", password: "pw", type: "admin" });
+  const browser = await member.signIn(" eva ", "pw");
+  expect((await member.must(browser, "GET /sessions")).name).toBe("eva");
+});

@@ -53,7 +53,7 @@ async function run(line: string, url: string): Promise<Ran> {
       .replace("{host}", new URL(url).host)
       .replace("{files}", files),
   );
-  const variables = { KAPACITOR_URL: url, KAPACITOR_USER_PASSWORD: "p" };
+  const variables = { KAPACITOR_URL: url, KAPACITOR_USER_PASSWORD: "long-enough" };
   const ran = await runCli(given, { url, folder: files, variables });
   const hide = (text: string): string =>
     text.replaceAll(new URL(url).host, "{host}").replaceAll(files, "{files}");

@@ -52,7 +52,7 @@ test("users are added, granted, listed and removed by an administrator", async (
     const { out, err, code } = await runCli(["kapacitor", ...args], {
       variables: {
         KAPACITOR_URL: `http://root:x@127.0.0.1:${server.port}`,
-        KAPACITOR_USER_PASSWORD: "p",
+        KAPACITOR_USER_PASSWORD: "long-enough",
       },
     });
     return `${out}${err}${code}`;
@@ -60,7 +60,7 @@ test("users are added, granted, listed and removed by an administrator", async (
 
   try {
     expect(await run("user", "add", "bob", "-permissions", "api,write_points")).toBe("0");
-    expect(await users.verify("bob", "p")).toBeDefined();
+    expect(await users.verify("bob", "long-enough")).toBeDefined();
     expect(await run("user", "grant", "bob", "-permissions=all")).toBe("0");
     expect(await run("user", "list")).toBe(
       "Name Type      Permissions\nbob  normal    all\nroot admin     \n0",

@@ -145,6 +145,7 @@ describe("identity", () => {
     expect(first.serverId).not.toBe(first.clusterId);
     const again = Identity.open(join(directory, "data"), new SeededRandom(2));
     expect([again.serverId, again.clusterId]).toEqual([first.serverId, first.clusterId]);
+    expect(statSync(join(directory, "data")).mode & 0o777).toBe(0o700);
     expect(statSync(join(directory, "data", "server.id")).mode & 0o777).toBe(0o644);
     expect(readdirSync(join(directory, "data")).sort()).toEqual(["cluster.id", "server.id"]);
   });

@@ -182,7 +182,9 @@ const INTERRUPTED = 124;
 
 function typed(command: string): string {
   const whole = isNameOnly(command) ? `${command} -h` : (KNOWN[command] ?? command);
-  const named = whole.replace(/\b[A-Z]+\b/g, (word) => NAMES[word] ?? word);
+  const named = whole
+    .replace(/\b[A-Z]+\b/g, (word) => NAMES[word] ?? word)
+    .replace("-password …", "-password long-enough");
   return LASTING.test(named) ? `timeout -s INT 1 ${named}` : named;
 }
 
@@ -191,7 +193,7 @@ test("each command in the text does something", async () => {
   const [start] = readFileSync("README.md", "utf8").split("## Form a cluster");
   const block = ["```console", ...here.map((one) => `$ ${typed(one)}`), "```"].join("\n");
   const { commands } = await runs("quick start", `${start}${FILES}${block}\n`, {
-    environment: { KAPACITOR_AUTH_ENABLED: "true", KAPACITOR_USER_PASSWORD: "secret" },
+    environment: { KAPACITOR_AUTH_ENABLED: "true", KAPACITOR_USER_PASSWORD: "long-enough" },
   });
   const failed = commands.filter(
     ({ text, code }) => code !== (text.startsWith("timeout") ? INTERRUPTED : 0),

@@ -80,12 +80,14 @@ test("for every operation, a team's caller is admitted like a reader, except for
   }
   // `team-editing.test.ts` covers their guards, and those that depend on the ID in the path.
   expect(differing.sort()).toEqual([
+    "DELETE /oncall/swaps/:id",
     "GET /alerts/routes/export",
     "GET /backtests/:name",
     "GET /definitions",
     "GET /measurements/values",
     "GET /rule-files",
     "PATCH /alerts/routes/file",
+    "PATCH /people/:id",
     "POST /alert-sources/preview",
     "POST /alerts/routes/preview",
     "POST /alerts/routes/tests",
@@ -95,6 +97,8 @@ test("for every operation, a team's caller is admitted like a reader, except for
     "POST /backtests/preview",
     "POST /definitions/apply",
     "POST /definitions/plan",
+    "POST /oncall/swaps",
+    "POST /oncall/swaps/:id/accept",
     "POST /rotas/preview",
     "POST /rule-files/summary",
     "POST /rule-files/vet",

@@ -60,7 +60,7 @@ export async function exportTo(
   );
   for (const path of written) dryRun?.would(`write ${path}`);
   for (const path of removed) dryRun?.would(`remove ${path}`);
-  const copies = dryRun === undefined ? writeFiles(directory, plan.changes) : [];
+  const copies = dryRun === undefined ? await writeFiles(directory, plan.changes) : [];
   // A file that is restored from a backup is an edit, until it is applied.
   if (dryRun === undefined && backup === undefined) updateRecord(directory, recordOf(plan));
 

@@ -1,6 +1,14 @@
 /** Reads and changes the files of the directory that `export` writes. All throw `FileError`. */
 
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { encodeUserText, readUserText, readWithForm } from "#lib/formats/user-text.ts";
 import { fileCall } from "../environment.ts";
@@ -22,9 +30,14 @@ export function ageOf(directory: string, names: readonly string[], nowMs: number
 }
 
 const COPIES_FOLDER = ".replaced";
+const OWNER_ONLY = 0o600;
 
 /** Returns the paths of the copies that it keeps of the files that it replaces or removes. */
-export function writeFiles(directory: string, changes: FileChanges): readonly string[] {
+export async function writeFiles(
+  directory: string,
+  changes: FileChanges,
+): Promise<readonly string[]> {
+  const { hasSecrets } = await import("#daemon/offline/redact-file.ts");
   fileCall(directory, () => mkdirSync(directory, { recursive: true }));
   const copies = [...changes.keys()]
     .filter((path) => existsSync(join(directory, path)))
@@ -34,7 +47,12 @@ export function writeFiles(directory: string, changes: FileChanges): readonly st
     fileCall(file, () => {
       if (text === undefined) return rmSync(file);
       mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, existsSync(file) ? inFormOf(file, text) : text);
+      const old = localText(directory, path);
+      // A file that already had secrets keeps the permissions that its owner has chosen.
+      const isPrivate = hasSecrets(path, text) && (old === undefined || !hasSecrets(path, old));
+      if (isPrivate && old !== undefined) chmodSync(file, OWNER_ONLY);
+      const content = old === undefined ? text : inFormOf(file, text);
+      writeFileSync(file, content, { mode: isPrivate ? OWNER_ONLY : 0o666 });
     });
   }
   return copies;
@@ -54,7 +72,7 @@ function keepCopy(directory: string, path: string): string {
     const name = `${basename(path)}.${Bun.SHA256.hash(bytes, "hex").slice(0, 12)}`;
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeFileSync(join(folder, ".gitignore"), "*\n");
-    writeFileSync(join(folder, name), bytes, { mode: 0o600 });
+    writeFileSync(join(folder, name), bytes, { mode: OWNER_ONLY });
     return `${COPIES_FOLDER}/${name}`;
   });
 }

@@ -17,7 +17,7 @@ const ADD_ARGS = {
   address: positional("RPC_ADDRESS"),
   token: string(
     "TOKEN",
-    'The join token. To create one, run "member token" against the new member.',
+    'The join token. To create one, run "member token" on the host of the new member.',
   ),
 };
 
@@ -36,7 +36,7 @@ export const member: Command = command({
   verbs: {
     list: verb("Shows the cluster and its members.", LIST_ARGS, listMembers),
     add: verb(
-      "Adds the server at this [rpc] address to the cluster. The default port is 9091. You need -token if that server requires authentication and has no [cluster] encryption-keys.",
+      "Adds the server at this [rpc] address to the cluster. The default port is 9091. You need -token if that server requires authentication, is older than a day, or has definitions or settings from the API, unless it has [cluster] encryption-keys.",
       ADD_ARGS,
       addMember,
     ),

@@ -29,9 +29,10 @@ export const restore: Command = command({
   description: `Restores a backup to the daemon's database path. It never overwrites an existing database. Backups do not include
 recordings, so copy the [replay] directory separately.
 
-To replace a lost cluster member, restore on the new host, start the daemon, and then run on another member:
+To replace a lost cluster member, restore on the new host, start the daemon, and run kapacitorctl member token there.
+Then run on another member:
   $ kapacitorctl member remove LOST_MEMBER_ID
-  $ kapacitorctl member add NEW_HOST:9091`,
+  $ kapacitorctl member add NEW_HOST:9091 -token TOKEN`,
   json: '{"database", "tasks", "templates", "shared"}',
   changes: true,
   args: ARGS,

@@ -1,6 +1,7 @@
 /** `user`: manages API users and their permissions. Not in upstream. */
 
 import type { UserBody } from "#api/users.ts";
+import { checkNewPassword } from "#domain/passwords.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, string } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
@@ -13,7 +14,7 @@ const USER_ARGS = {
   name: positional("NAME", "users"),
   password: string(
     "TEXT",
-    "The user's password. Other users of this host can see command-line arguments, so the environment variable KAPACITOR_USER_PASSWORD is safer.",
+    "The user's password, with at least 8 characters. Other users of this host can see command-line arguments, so the environment variable KAPACITOR_USER_PASSWORD is safer.",
   ),
   admin: boolean("Make the user an administrator. -admin=false revokes this."),
   permissions: string(
@@ -154,6 +155,7 @@ async function grant(args: Parsed<typeof USER_ARGS>, context: CommandContext): P
 
 function bodyOf(args: Parsed<typeof USER_ARGS>, { environment }: CommandContext): UserBody {
   const password = args.password ?? environment.variables["KAPACITOR_USER_PASSWORD"];
+  if (password) checkNewPassword(password);
   const admin = args.admin;
   const permissions = args.permissions;
   return {

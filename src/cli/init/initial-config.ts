@@ -77,7 +77,7 @@ function dataPaths({ database, recordings }: Answers): string {
 function http({ isShared }: Answers): string {
   return isShared
     ? `[http]
-  # Until authentication is enabled, anyone who can reach this port has full access: see \`kapacitor help authentication\`.
+  # Until authentication is enabled, anyone who can reach this port can change rules: see \`kapacitor help authentication\`.
   bind-address = ":${API_PORT}"
 `
     : `[http]

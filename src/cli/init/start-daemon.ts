@@ -74,7 +74,7 @@ async function startInBackground({
     existsSync(SYSTEM_LOGS) && path === SYSTEM_FILE ? SYSTEM_LOGS : dataDir,
     "kapacitor.log",
   );
-  mkdirSync(dataDir, { recursive: true });
+  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   const log = openSync(logPath, "a", 0o640);
   const args = ["kapacitord", "-config", path, "-pidfile", join(dataDir, "kapacitord.pid")];
   const daemon = Bun.spawn([...program, ...args], {

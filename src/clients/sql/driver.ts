@@ -10,7 +10,7 @@ export interface SqlAccess {
   readonly username: string;
   readonly password: string;
   readonly token: string;
-  /** `undefined` for a connection without TLS. */
+  /** `undefined` if TLS is not required. */
   readonly tls: TlsContents | undefined;
   /** MySQL may be asked for its public key over a connection without TLS. */
   readonly allowsPublicKeyRetrieval: boolean;

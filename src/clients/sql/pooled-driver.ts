@@ -24,22 +24,37 @@ const ADVICE: Readonly<Record<string, string>> = {
 export function pooledDriver(adapter: keyof typeof KINDS, access: SqlAccess): SqlDriver {
   const { url, username, password, tls, connections, timeoutMs } = access;
   const hostname = withoutBrackets(url.hostname);
-  const pool = new Bun.SQL({
-    adapter,
-    hostname,
-    port: Number(url.port) || KINDS[adapter].port,
-    database: databaseOf(access),
-    username,
-    password,
-    max: connections,
-    idleTimeout: SQL_IDLE_SECONDS + timeoutMs / 1000,
-    connectionTimeout: timeoutMs / 1000,
-    tls: tls === undefined ? false : { ...tls, serverName: hostname },
-    ...(adapter === "postgres"
-      ? // Named statements do not work behind PgBouncer.
-        { prepare: false, connection: { application_name: "kapacitor" } }
-      : { allowPublicKeyRetrieval: access.allowsPublicKeyRetrieval }),
-  });
+  const open = (mode: NonNullable<Bun.SQL.PostgresOrMySQLOptions["tls"]>): Bun.SQL =>
+    new Bun.SQL({
+      adapter,
+      hostname,
+      port: Number(url.port) || KINDS[adapter].port,
+      database: databaseOf(access),
+      username,
+      password,
+      max: connections,
+      idleTimeout: SQL_IDLE_SECONDS + timeoutMs / 1000,
+      connectionTimeout: timeoutMs / 1000,
+      tls: mode,
+      ...(adapter === "postgres"
+        ? // Named statements do not work behind PgBouncer.
+          { prepare: false, connection: { application_name: "kapacitor" } }
+        : { allowPublicKeyRetrieval: access.allowsPublicKeyRetrieval }),
+    });
+  // As with psql, `prefer` encrypts if the server offers it, and verifies no certificate.
+  const pool = open(tls === undefined ? "prefer" : { ...tls, serverName: hostname });
+  let plainPool: Bun.SQL | undefined;
+  /** A server can offer TLS, and then fail the handshake or admit the account only without it. */
+  async function reserve(signal: AbortSignal): Promise<ReservedSQL> {
+    try {
+      return await pool.reserve({ signal });
+    } catch (error) {
+      if (tls !== undefined || signal.aborted || /TIMEOUT|REFUSED/.test(Object(error).code))
+        throw error;
+      plainPool ??= open(false);
+      return await plainPool.reserve({ signal }).catch(() => Promise.reject(error));
+    }
+  }
   async function* withConnection<T>(
     signal: AbortSignal,
     read: (connection: ReservedSQL) => AsyncIterable<T>,
@@ -49,7 +64,7 @@ export function pooledDriver(adapter: keyof typeof KINDS, access: SqlAccess): Sq
     const disconnect = (): void => void connection?.close({ timeout: 0 });
     signal.addEventListener("abort", disconnect);
     try {
-      connection = await pool.reserve({ signal });
+      connection = await reserve(signal);
       signal.throwIfAborted();
       yield* read(connection);
     } catch (error) {
@@ -73,7 +88,9 @@ export function pooledDriver(adapter: keyof typeof KINDS, access: SqlAccess): Sq
       });
       return (await Array.fromAsync(zones))[0];
     },
-    close: () => pool.close(),
+    async close() {
+      await Promise.all([pool.close(), plainPool?.close()]);
+    },
   };
 }
 

@@ -6,10 +6,12 @@
  * is logged and skipped, because a daemon that does not start sends no alerts.
  */
 
+import { ownHostOnly } from "#domain/http/own-host.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { isTinyDuration } from "#lib/duration.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
+import { forbidden } from "#lib/request-error.ts";
 import type { DaemonConfig } from "../daemon-config.ts";
 import { UPDATES_WAITING_MAX } from "../limits.ts";
 import { declaredSections, deepFreeze } from "../load.ts";
@@ -22,6 +24,7 @@ import {
   OverrideError,
   unknownOptions,
 } from "./apply-overrides.ts";
+import { newHostUse } from "./host-uses.ts";
 import {
   ActionError,
   changedElement,
@@ -173,7 +176,7 @@ export class ConfigService {
   }
 
   /**
-   * Stores and applies a change. Rejects only on a storage error, in which case nothing has
+   * Stores and applies a change. Rejects on a storage error or with `forbidden`, in which case nothing has
    * changed. The callback `stored` is called with the new overrides of the changed elements.
    */
   async update(
@@ -270,6 +273,11 @@ export class ConfigService {
           error: `failed to override configuration ${path}: ${error.message}`,
         };
       throw error;
+    }
+    if (target.isFromOtherHost) {
+      const known = [this.#base, this.#current].map((one) => Reflect.get(one, section.name));
+      const use = newHostUse(section, { known, next: value }, action);
+      if (use !== undefined) throw forbidden(`${path}: ${ownHostOnly(use)}`);
     }
     if (this.#overrides.isNoOp(changes)) {
       stored?.(changes);

@@ -157,8 +157,8 @@ export const http = defineSection({
       doc: "Require authentication. InfluxDB subscriptions then authenticate with generated tokens.",
     }),
     "anonymous-access": text("full", {
-      oneOf: ["full", "alerts"],
-      doc: "What clients may do while `auth-enabled` is false. With `full`, clients are not restricted. With `alerts`, clients have only the permissions `respond` and `post_alerts`. They can also make the server reload its files.",
+      oneOf: ["full", "alerts", "unrestricted"],
+      doc: "What clients may do while `auth-enabled` is false. With `full`, only clients on the server's own host can add programs and file paths, take secrets, and change the cluster's members. With `unrestricted`, all hosts can. With `alerts`, clients have only the permissions `respond` and `post_alerts`. They can also make the server reload its files.",
     }),
     "log-enabled": flag(true, { doc: "Log requests." }),
     "log-routine-requests": flag(false, {

@@ -8,15 +8,15 @@ import { parseYamlSyntax, yamlLibrary } from "#lib/formats/yaml-syntax.ts";
 import { MASK } from "#lib/http/redact-url.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { redactInside } from "#lib/secrets/free-text.ts";
-import { redact } from "#lib/secrets/redact.ts";
+import { FOR_READERS, MASKED, type RedactionStyle, redact } from "#lib/secrets/redact.ts";
 
 /** `path` is as in a plan, where only Alertmanager's file ends in `.yml`. */
 export function redactFile(path: string, text: string): string {
-  if (path.endsWith(".tick")) return redactScript(text).text;
+  if (path.endsWith(".tick")) return redactScript(text, MASKED).text;
   if (!/\.ya?ml$/.test(path)) return redactInside(text);
   try {
     const value = parseConfig(path, text).toJson();
-    const redacted = path.endsWith(".yml") ? redact(value, FILE_SECRECY) : redactDefinition(value);
+    const redacted = redactValue(path, value, MASKED);
     return replaceSecrets(text, new Set(maskedStrings(value, redacted)));
   } catch {
     // Without the structure of the file, any line may be a secret.
@@ -24,15 +24,38 @@ export function redactFile(path: string, text: string): string {
   }
 }
 
+/** True if the file has anything that a read-only user would not see. */
+export function hasSecrets(path: string, text: string): boolean {
+  if (path.endsWith(".tick")) return redactScript(text).text !== text;
+  if (!/\.ya?ml$/.test(path)) return redactInside(text) !== text;
+  try {
+    const value = parseConfig(path, text).toJson();
+    return !Bun.deepEquals(value, redactValue(path, value, FOR_READERS));
+  } catch {
+    return true;
+  }
+}
+
+function redactValue(path: string, value: unknown, style: RedactionStyle): unknown {
+  return path.endsWith(".yml")
+    ? redact(value, FILE_SECRECY, style)
+    : redactDefinition(value, style);
+}
+
 const maskLines = (text: string): string => text.replace(/\S.*/g, MASK);
 
 /** Secrets are in a task's vars, and in the options of handlers, contact methods and announcements. */
-function redactDefinition(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(redactDefinition);
+function redactDefinition(value: unknown, style: RedactionStyle): unknown {
+  if (Array.isArray(value)) return value.map((one) => redactDefinition(one, style));
   if (!isRecord(value)) return value;
   const entries = Object.entries(value).map(([key, item]) => {
-    if (key === "options") return [key, redactOptions(String(value["kind"]), item)];
-    return [key, key === "vars" && isRecord(item) ? redactVars(item, "") : redactDefinition(item)];
+    if (key === "options") return [key, redactOptions(String(value["kind"]), item, style)];
+    return [
+      key,
+      key === "vars" && isRecord(item)
+        ? redactVars(item, "", style)
+        : redactDefinition(item, style),
+    ];
   });
   return Object.fromEntries(entries);
 }

@@ -45,7 +45,7 @@ export async function restoreBackup(backup: string, database: string): Promise<R
     for (const suffix of ["", "-wal", "-shm"]) rmSync(building + suffix, { force: true });
   };
   try {
-    mkdirSync(directory, { recursive: true });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
     clean();
     copyFileSync(backup, building);
     chmodSync(building, 0o600);

@@ -17,7 +17,7 @@ import { directoryProblem } from "./directory-problem.ts";
 const NIL = "00000000-0000-0000-0000-000000000000";
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const FILE_MODE = 0o644;
-const DIRECTORY_MODE = 0o755;
+const DIRECTORY_MODE = 0o700;
 const HOW_TO_REPAIR =
   "restore the file, or move it away to get a new ID. A cluster member with a new server ID " +
   "must be replaced: empty its data directory, and run member remove and member add";

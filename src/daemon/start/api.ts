@@ -251,6 +251,7 @@ function apiServices(parts: ApiDeps): HttpServices {
       logEnabled: config.http["log-enabled"],
       omitsRoutineRequests: !config.http["log-routine-requests"],
       authEnabled: config.http["auth-enabled"],
+      trustsAllHosts: config.http["anonymous-access"] === "unrestricted",
       limitsAnonymous: config.http["anonymous-access"] === "alerts",
       alertmanager: base.run.alertmanager,
       pprofEnabled: config.http["pprof-enabled"],

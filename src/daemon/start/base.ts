@@ -62,6 +62,7 @@ import { nodeSnapshots, snapshotSegments } from "#tasks/snapshots/node-snapshots
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { ARCHIVE_KINDS } from "#topics/resolved-archive.ts";
 import { diskMarks } from "#topics/restored-disk.ts";
+import { joinHistoryTable } from "../cluster/join-history.ts";
 import { forgetCluster } from "../cluster/new-member.ts";
 import { REPLICATION_KINDS } from "../cluster/replication-tables.ts";
 import { Identity } from "../process/identity.ts";
@@ -123,6 +124,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   chatMessages,
   ...REPLICATION_KINDS,
   suspensionTable,
+  joinHistoryTable,
   healthIssueKind,
   tokenUseKind,
   sourceAges,

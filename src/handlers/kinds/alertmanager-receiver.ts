@@ -11,6 +11,7 @@ import {
   type IntegrationOptions,
   serviceEntryOf,
 } from "#alertmanager/integration.ts";
+import { integrationUses } from "../alertmanager/host-uses.ts";
 import { type Adapter, withSecretVariables } from "../alertmanager/secret-variables.ts";
 
 type Options = Partial<IntegrationOptions>;
@@ -29,6 +30,7 @@ const templateFile = optionsSchema({
 
 export const alertmanagerReceiver = defineHandler<Options>({
   kind: INTEGRATION_KIND,
+  hostUses: integrationUses,
   doc: "Sends notifications like one integration of a receiver in alertmanager.yml.",
   options: optionsSchema({
     type: option.text("Type of the integration, such as `slack` for an entry of `slack_configs`."),

@@ -22,6 +22,7 @@ const CONTRACT = {
 
 export const bigpanda = defineService({
   kind: "bigpanda",
+  hostUses: ({ url }) => (url ? [`sending the token of [bigpanda] to ${url}`] : []),
   doc: "Sends an alert to BigPanda.",
   tick: "bigPanda",
   section: {
@@ -30,6 +31,7 @@ export const bigpanda = defineService({
   },
   options: {
     url: inherited.text("URL of the service.", {
+      secrecy: () => "address",
       default: "https://api.bigpanda.io/data/v2/alerts",
       isRequired: true,
       property: false,

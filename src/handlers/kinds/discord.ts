@@ -53,6 +53,7 @@ const MENTION = /<@[!&]?\d+>|(?<![\w.-])@(?:everyone|here)(?![\w-]|\.\w)/g;
 
 export const discord = defineService({
   kind: "discord",
+  hostUses: "none",
   doc: "Posts the message to a Discord channel.",
   section: {
     doc: "Discord webhooks.",

@@ -27,6 +27,7 @@ const EXIT_TEMPORARY_FAILURE = 75;
 
 export const exec = defineService({
   kind: "exec",
+  hostUses: ({ prog = "", args = [] }) => [`running ${JSON.stringify([prog, ...args])}`],
   goType: "*alert.ExecHandlerConfig",
   doc: "Runs a program and passes the event as JSON on standard input.",
   tick: { name: "exec", params: ["string"], rest: "string" },
@@ -37,6 +38,7 @@ export const exec = defineService({
     }),
     args: option.texts("Arguments for the program.", {
       title: "Arguments",
+      secrecy: () => "private",
       property: { read: (call) => unlessEmpty(strings(call.args).slice(1)) },
     }),
     retry: option.flag(

@@ -17,6 +17,7 @@ const CONTRACT = {
 
 export const hipchat = defineService({
   kind: "hipchat",
+  hostUses: "none",
   doc: "Notifies a HipChat room.",
   tick: "hipChat",
   section: { doc: "HipChat rooms.", shared: ["global", "state-changes-only"] },

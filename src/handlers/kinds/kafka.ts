@@ -63,6 +63,7 @@ const clients = new SharedClients<KafkaSettings, KafkaClient>(
 
 export const kafka = defineService({
   kind: "kafka",
+  hostUses: "none",
   doc: "Writes the event to a Kafka topic.",
   options,
   isForPrograms: true,

@@ -41,6 +41,7 @@ const CONTRACT: Contract = {
 
 export const ntfy = defineService({
   kind: "ntfy",
+  hostUses: "none",
   doc: "Publishes the message to an ntfy topic.",
   section: {
     doc: "Push notifications through ntfy.",
@@ -70,6 +71,12 @@ export const ntfy = defineService({
       "Make the Acknowledge button acknowledge the alerts of its push without opening a page. A second button opens the page. The phone must be able to reach `public-url`.",
       { later: true },
     ),
+  },
+  checkNew({ topic = "" }, section) {
+    const isPublic = URL.parse(Object(section).url)?.hostname === "ntfy.sh";
+    return isPublic && topic.endsWith("-RANDOM")
+      ? `anyone can read the topic ${topic} on ntfy.sh; replace RANDOM with random characters`
+      : undefined;
   },
   reachesPeople: true,
   hasAckButton: true,

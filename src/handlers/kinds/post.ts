@@ -38,11 +38,13 @@ import { receiverKey } from "../service-handler.ts";
 const options = {
   url: option.text("URL to post to.", {
     template: true,
+    secrecy: () => "address",
     isDestination: true,
     property: FIRST_ARGUMENT,
   }),
   endpoint: option.text("Name of the [[httppost]] entry to use. It takes precedence over `url`."),
   headers: option.textMap("HTTP headers. They override the headers of the endpoint.", {
+    secrecy: () => "private",
     property: "header",
   }),
   "capture-response": option.flag(
@@ -61,6 +63,7 @@ const RESPONSE_CAPTURE = { true: "all", false: "nothing", undefined: "start" } a
 
 export const post = defineService({
   kind: "post",
+  hostUses: "none",
   goType: "*httppost.HandlerConfig",
   doc: "Sends the event to a webhook with an HTTP POST request.",
   tick: { name: "post", goType: "AlertHTTPPostHandler", params: ["string"], optional: 1 },

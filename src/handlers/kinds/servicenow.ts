@@ -49,6 +49,7 @@ const template = true;
 
 const options = {
   url: inherited.text("URL of the service.", {
+    secrecy: () => "address",
     default: "https://instance.service-now.com/api/global/em/jsonv2",
     isRequired: true,
     property: "uRL",
@@ -77,6 +78,8 @@ const options = {
 
 export const servicenow = defineService({
   kind: "servicenow",
+  hostUses: ({ url, password }) =>
+    url && !password ? [`sending the password of [servicenow] to ${url}`] : [],
   doc: "Sends an event record to ServiceNow.",
   tick: "serviceNow",
   section: { doc: "Connection to ServiceNow.", shared: ["global", "state-changes-only"] },

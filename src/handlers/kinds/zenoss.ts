@@ -39,6 +39,7 @@ const severity = (level: string, initial: string) =>
 
 const options = {
   url: inherited.text("URL of the service.", {
+    secrecy: () => "address",
     default: "https://tenant.zenoss.io:8080/zport/dmd/evconsole_router",
     isRequired: true,
     property: "uRL",
@@ -79,6 +80,8 @@ type ZenossOptions = Given<typeof options>;
 
 export const zenoss = defineService({
   kind: "zenoss",
+  hostUses: ({ url, password }) =>
+    url && !password ? [`sending the password of [zenoss] to ${url}`] : [],
   doc: "Sends an event to Zenoss.",
   section: { doc: "Connection to Zenoss.", shared: ["global", "state-changes-only"] },
   options,

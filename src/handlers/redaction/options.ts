@@ -1,7 +1,7 @@
 /** Redacts the options of handlers and contact methods by the schemas of their kinds. */
 
 import { propertiesOf, secrecyOf } from "#alert/options/option-schema.ts";
-import { redact, type Secrecy } from "#lib/secrets/redact.ts";
+import { FOR_READERS, type RedactionStyle, redact, type Secrecy } from "#lib/secrets/redact.ts";
 import { HANDLER_KINDS } from "../kinds/registry.ts";
 
 const KINDS = new Map(HANDLER_KINDS.map((kind) => [kind.kind, kind]));
@@ -13,6 +13,6 @@ export function optionSecrecy(kind: string): ReadonlyMap<string, Secrecy> {
   return new Map(properties.map(([name, schema]) => [name.toLowerCase(), secrecyOf(schema)]));
 }
 
-export function redactOptions<T>(kind: string, options: T): T {
-  return redact(options, optionSecrecy(kind)) as T;
+export function redactOptions<T>(kind: string, options: T, style: RedactionStyle = FOR_READERS): T {
+  return redact(options, optionSecrecy(kind), style) as T;
 }

@@ -42,9 +42,13 @@ export function apiWarnings(
     if (!isOpenToNetwork(config)) return [];
     if (http["anonymous-access"] === "alerts")
       return [`anyone who can reach port ${port} can read, post and silence alerts`];
+    const access =
+      http["anonymous-access"] === "unrestricted"
+        ? "has full access"
+        : "can change rules and read handlers";
     return [
       // Suggest no port, because instances that share a configuration file use different ones.
-      `anyone who can reach port ${port} has full access: ` +
+      `anyone who can reach port ${port} ${access}: ` +
         "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address",
     ];
   }

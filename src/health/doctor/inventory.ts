@@ -164,7 +164,7 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             to: name,
             check: "login",
             problem:
-              "[http] public-url is set, and anyone who can reach that address has full access",
+              "[http] public-url is set, and anyone who can reach that address can change rules",
             advice: OPEN_HINT,
           },
     ),

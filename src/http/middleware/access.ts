@@ -3,12 +3,13 @@
 import type { AccessRule } from "#api/access.ts";
 import { isIngestion } from "#api/access.ts";
 import { administrator, isAllowed, type Principal } from "#auth/permissions.ts";
+import { ownHostOnly } from "#domain/http/own-host.ts";
 import { ApiError, asCoded } from "../errors.ts";
 import { V2_WRITE, V3_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 import { authenticate, authorize, basicOfToken } from "./authenticate.ts";
 import { proxyUser } from "./forwarded.ts";
-import { isDirectToLoopback } from "./local-request.ts";
+import { isDirectToLoopback, isFromOwnHost } from "./local-request.ts";
 import { pageUser } from "./page-session.ts";
 import { belowRoot, type RequestPath } from "./request-path.ts";
 
@@ -33,7 +34,7 @@ export interface Visit {
   user: Principal;
 }
 
-/** The user of all requests while authentication is disabled. */
+/** The user of requests while authentication is disabled, unless `checkHost` limits it. */
 export const UNRESTRICTED = administrator("-");
 /** A client without credentials. */
 const ANONYMOUS: Principal = { name: "", isAdmin: false, permissions: [] };
@@ -42,7 +43,7 @@ const UNCHECKED: Principal = { ...ANONYMOUS, name: "-" };
 
 const RESPONDER: Principal = { ...UNCHECKED, permissions: ["respond", "post_alerts"] };
 
-/** False if every request is `UNRESTRICTED`. */
+/** False if every request has all permissions. */
 export function checksAccess({ settings }: Services): boolean {
   return settings.authEnabled || settings.limitsAnonymous === true;
 }
@@ -56,6 +57,25 @@ function admitAnonymous({ access, allowsAnonymous }: AccessRule): Principal {
   );
 }
 
+function ruleFor(rule: AccessRule, query: URLSearchParams): AccessRule {
+  const { adminQuery } = rule;
+  const isRaised = adminQuery !== undefined && query.getAll(adminQuery[0]).includes(adminQuery[1]);
+  return isRaised ? { access: "admin", hosts: "own" } : rule;
+}
+
+/** Applies the endpoint's `hosts`. Returns the user, marked if it is another host, or throws 403. */
+export function checkHost(
+  { request, target, peer, user }: Visit,
+  rule: AccessRule & { readonly method: string; readonly path: string },
+  { settings }: Services,
+): Principal {
+  if (settings.authEnabled || settings.trustsAllHosts || rule.hosts === undefined) return user;
+  const { hosts } = ruleFor(rule, new URLSearchParams(target.query));
+  if (hosts === "any" || isFromOwnHost(request, peer)) return user;
+  if (hosts === "by-content") return { ...user, isOtherHost: true };
+  throw new ApiError(403, ownHostOnly(`${rule.method} ${rule.path}`));
+}
+
 /** Returns the user, or throws 401 or 403. */
 export async function checkAccess(
   { request, target, peer }: Visit,
@@ -63,9 +83,7 @@ export async function checkAccess(
   services: Services<"subscriptions">,
 ): Promise<Principal> {
   const query = new URLSearchParams(target.query);
-  const { adminQuery } = rule;
-  const isRaised = adminQuery !== undefined && query.getAll(adminQuery[0]).includes(adminQuery[1]);
-  const { access, openFor }: AccessRule = isRaised ? { access: "admin" } : rule;
+  const { access, openFor } = ruleFor(rule, query);
   if (access === "public" || access === "integration") return UNCHECKED;
   if (openFor === "profiling" && services.settings.pprofEnabled) return UNCHECKED;
   if (!services.settings.authEnabled) return admitAnonymous({ ...rule, access });

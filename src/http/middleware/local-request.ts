@@ -4,6 +4,8 @@
  * cannot be detected.
  */
 
+import { networkInterfaces } from "node:os";
+
 const FORWARDING_HEADER =
   /^(?:forwarded(?:-for)?|via|x-(?:forwarded|original|envoy)(?:-.*)?|x-real-ip|.*-(?:client|connecting)-ip)$/;
 
@@ -18,4 +20,16 @@ export function hasForwardingHeader(headers: Headers): boolean {
 /** True when the request is addressed to a loopback host and shows no sign of a proxy. */
 export function isDirectToLoopback({ headers, url }: Request): boolean {
   return LOOPBACK_HOST.test(URL.parse(url)?.hostname ?? "") && !hasForwardingHeader(headers);
+}
+
+/** True when the client connects from an address of this machine, and shows no sign of a proxy. */
+export function isFromOwnHost(
+  { headers }: Request,
+  peer: { readonly address: string; readonly isLocal: boolean },
+): boolean {
+  if (hasForwardingHeader(headers)) return false;
+  if (peer.isLocal) return true;
+  return Object.values(networkInterfaces())
+    .flat()
+    .some((one) => one?.address === peer.address);
 }

@@ -2,19 +2,19 @@
 
 import type { EndpointKey, ResponseBody } from "#api/endpoints.ts";
 import type { BacktestOutput } from "#replay/backtest/backtest-service.ts";
-import { authorizeScript } from "#teams/access.ts";
+import { authorizeBacktest } from "#teams/host-limits.ts";
 import { unknown } from "../errors.ts";
 import { asJson, type JsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
 import { type Call, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"recordings" | "tasks">;
+type Uses = Services<"config" | "recordings" | "tasks">;
 const route = routesUsing<Uses>();
 
 export const backtests = [
   route("POST /backtests", (call, services) => run<"POST /backtests">(call, services, "report")),
   route("POST /backtests/preview", async (call, services) => {
-    authorizeScript(call.user, call.body, services);
+    authorizeBacktest(call.user, { ...call.body, vars: call.body.vars ?? {} }, services);
     call.keepOpen();
     return { queries: await services.backtests.preview(call.body, call.request.signal) };
   }),
@@ -34,7 +34,7 @@ async function run<K extends EndpointKey>(
   wants: BacktestOutput,
 ): Promise<JsonResponse<ResponseBody<K>>> {
   const { request } = call;
-  authorizeScript(call.user, call.body, services);
+  authorizeBacktest(call.user, { ...call.body, vars: call.body.vars ?? {} }, services);
   call.keepOpen();
   const gzipped = await services.backtests.run(call.body, wants, request.signal);
   const acceptsGzip = request.headers.get("accept-encoding")?.includes("gzip") === true;

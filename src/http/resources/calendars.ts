@@ -1,8 +1,6 @@
 /** The calendar URLs of rotas and of people. An extension. */
 
 import type { CalendarAddress } from "#api/oncall.ts";
-import { personOf } from "#auth/author.ts";
-import { isAllowed } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { CalendarSubject } from "#oncall/ical/personal-calendars.ts";
@@ -45,15 +43,10 @@ export const calendars = [
   }),
 ];
 
-/** Even an administrator gets only their own URLs, because another person's would outlast them. */
 function subjectOf(
-  { params, query: { rota = "" }, user }: Call<"GET /people/:id/calendar">,
+  { params, query: { rota = "" } }: Call<"GET /people/:id/calendar">,
   services: Uses,
 ): CalendarSubject {
-  const isOwn = services.settings.authEnabled
-    ? personOf(user, services) === params.id
-    : isAllowed(user, "api");
-  if (!isOwn) throw new ApiError(403, `only ${params.id} can manage this calendar URL`);
   return {
     person: findPerson(params.id, services).id,
     rota: rota && rotaOf({ params: { id: rota } }, services).id,

@@ -57,8 +57,9 @@ export const config = [
         if (isEverywhere)
           failed = await settingsChanges.forwardToOthers(change, shared?.isReplicating);
       };
-      const outcome: SharedOutcome = await (shared?.update(target, action, forward) ??
-        service.update(target, action));
+      const limited = { ...target, isFromOtherHost: call.user.isOtherHost === true };
+      const outcome: SharedOutcome = await (shared?.update(limited, action, forward) ??
+        service.update(limited, action));
       switch (outcome.kind) {
         case "done":
           if (shared === undefined) await forward();

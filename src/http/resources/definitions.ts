@@ -18,17 +18,20 @@ import { readCurrent } from "#apply/current.ts";
 import { specOf } from "#apply/definition-bodies.ts";
 import { definitionErrors } from "#apply/validate.ts";
 import { hasUser } from "#auth/author.ts";
+import type { Principal } from "#auth/permissions.ts";
 import { type Definition, idOf } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
+import { ownHostOnly } from "#domain/http/own-host.ts";
+import { forbidden } from "#lib/request-error.ts";
 import { withRequestMemos } from "#lib/request-memo.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
-import { authorizeChanges, authorizeTeam } from "#teams/access.ts";
-import { redactedPlan } from "#teams/redacted-plan.ts";
+import { authorizeChanges } from "#teams/access.ts";
+import { hasSecrets, redactedPlan } from "#teams/redacted-plan.ts";
 import { visibleVersions } from "#teams/visible-versions.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
@@ -37,7 +40,7 @@ import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
 type Uses = Services<
-  "alerts" | "definitions" | "history" | "oncall" | "routes" | "tasks" | "users"
+  "alerts" | "config" | "definitions" | "history" | "oncall" | "routes" | "tasks" | "users"
 >;
 const route = routesUsing<Uses>();
 
@@ -45,13 +48,17 @@ const DESIRED_STATE = { exactKeys: true, bytesMax: DESIRED_STATE_BYTES_MAX } as 
 
 export const definitions = [
   route("GET /definitions", async ({ query, user }, { transactions: { services } }) => {
-    authorizeTeam(user, query);
     const own = (await readCurrent(services, () => "all")).filter(
       ({ team }) => team === query.team,
     );
     const rowOf = ({ body, id }: Definition) => ({ ...body, ...(id && { id }) });
     // `GET /alerts/routes/export` has alertmanager.yml, without its secrets.
     const kinds = KINDS.filter((kind) => kind !== "alertmanager");
+    const secret =
+      user.isOtherHost &&
+      own.find((one) => one.kind !== "alertmanager" && hasSecrets(one, services));
+    if (secret)
+      throw forbidden(ownHostOnly(`exporting the secrets of ${secret.kind} ${secret.name}`));
     return {
       definitions: Object.fromEntries(
         kinds.map((kind) => [kind, own.filter((one) => one.kind === kind).map(rowOf)]),
@@ -84,11 +91,10 @@ export const definitions = [
       withRequestMemos(async () => {
         const { services } = all.transactions;
         call.keepOpen();
-        authorizeTeam(call.user, call.body);
         const { state, skipped } = await withStoredSecrets(call.body, all);
         const plan = await planState(state, services);
         const { changes, declared, notes, warnings } = plan;
-        await authorizeChanges(call.user, call.body, changes, services);
+        await authorizeChanges(call.user, call.body, changes, all);
         const { advise, changed, check } = call.query;
         if (check) await checkedSteps(changes, services);
         const examined = changed ? affectedBy(plan) : declared;
@@ -98,7 +104,7 @@ export const definitions = [
         const report = await effectsOf({ changes, declared }, all, (id) => hasUser(id, all));
         return {
           changes: changes.map(plannedChange),
-          files: changes.flatMap(changedFiles),
+          files: await filesFor(call.user, changes, all),
           warnings: [...warnings, ...(check ? advice.warnings : [])],
           ...(notes.length > 0 && { notes }),
           ...(await scriptNotes(subjects, all)),
@@ -127,7 +133,6 @@ export const definitions = [
     (call, services) =>
       withRequestMemos(async () => {
         call.keepOpen();
-        authorizeTeam(call.user, call.body);
         const { state, skipped } = await withStoredSecrets(call.body, services);
         const { transactions } = services;
         // The web UI saves the definitions of teams with an apply.
@@ -135,7 +140,7 @@ export const definitions = [
         let report: Effects | undefined;
         const applied = await applyState(state, transactions, {
           async authorize(plan) {
-            await authorizeChanges(call.user, call.body, plan.changes, transactions.services);
+            await authorizeChanges(call.user, call.body, plan.changes, services);
             report = await effectsOf({ ...plan, isEdit }, services, (id) => hasUser(id, services));
             if (!plan.changes.some(({ kind }) => kind === "alertmanager")) return;
             const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
@@ -176,6 +181,20 @@ export const definitions = [
     DESIRED_STATE,
   ),
 ];
+
+/** No other endpoint shows the secrets of the routes, so another host gets references instead. */
+async function filesFor({ isOtherHost }: Principal, changes: readonly Change[], { random }: Uses) {
+  if (!isOtherHost) return changes.flatMap(changedFiles);
+  const { secretHider } = await import("#routes/editor/stored-secrets.ts");
+  const hide = secretHider(random);
+  return changes.flatMap((change) =>
+    changedFiles(change).map(({ path, before, after }) =>
+      change.kind === "alertmanager"
+        ? { path, before: before && hide(before), after: after && hide(after) }
+        : { path, before, after },
+    ),
+  );
+}
 
 /** The declared definitions that change, and the tasks of templates that do. */
 function affectedBy({ changes, declared }: StatePlan): readonly Definition[] {

@@ -24,7 +24,6 @@ import { readNotifications } from "#incidents/notifications.ts";
 import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { missedRoute } from "#routes/missed-route.ts";
-import { authorizeOwner } from "#teams/access.ts";
 import { unknown } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
@@ -99,11 +98,6 @@ export const deliveries = [
     "POST /alerts/tests",
     async (call, services) => {
       const { topic, handler } = call.body;
-      const tested =
-        topic === PEOPLE_TOPIC
-          ? ({ kind: "person", key: handler.replace(/:\d+$/, "") } as const)
-          : ({ kind: "handler", key: JSON.stringify([topic, handler]) } as const);
-      authorizeOwner(call.user, tested, services);
       const problem = await services.delivery.test(topic, handler);
       if (problem === undefined) throw unknown(`unknown handler: "${handler}"`);
       return { topic, handler, success: problem === "", message: problem };

@@ -13,6 +13,7 @@ import { checkedSpec } from "#apply/definition-bodies.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import { readGlob } from "#lib/glob.ts";
+import { authorizeDefinition } from "#teams/host-limits.ts";
 import type { HandlerEdit } from "#topics/ports.ts";
 import { ApiError, badRequest, required, unknown } from "../errors.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
@@ -22,7 +23,7 @@ import { type JsonResponse, jsonResponse, link, pathPart, sortedDeep } from "../
 import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "oncall" | "routes" | "tasks">;
+type Uses = Services<"alerts" | "config" | "oncall" | "routes" | "tasks">;
 const route = routesUsing<Uses>();
 
 const INVALID = "invalid handler json: ";
@@ -51,6 +52,7 @@ export const handlers = [
     "POST /alerts/topics/:topic/handlers",
     async (call, services) => {
       const spec = checkedSpec(call.body, call.params.topic);
+      await authorizeDefinition(call.user, undefined, declared(spec), services);
       check("create", await services.handlers.create(spec, call.query.force === true));
       return savedResponse(call, spec, services);
     },
@@ -100,6 +102,7 @@ async function replace(
   const old = existingHandler(call, services);
   const spec = checkedSpec(body, old.topic, old);
   const { force = false } = call.query;
+  await authorizeDefinition(call.user, { ...old }, declared(spec), services);
   check("update", await services.handlers.replace(old.topic, old.id, spec, force));
   return savedResponse(call, spec, services);
 }
@@ -111,6 +114,10 @@ async function savedResponse(
 ): Promise<JsonResponse<Handler>> {
   warn(handlerWarning(spec, services), ...(await advisoriesOf({ handlers: [spec] }, services)));
   return jsonResponse(handlerJson(user, spec));
+}
+
+function declared(spec: HandlerSpec) {
+  return { kind: "handler", name: spec.id, body: { ...spec } } as const;
 }
 
 function existingHandler(call: WithParams<"topic" | "id">, services: Uses): HandlerSpec {

@@ -15,14 +15,15 @@ import { ownMethods } from "#oncall/own-methods.ts";
 import { type ContactMethodDefinition, type PersonDefinition, readPerson } from "#oncall/person.ts";
 import type { EditSource } from "#oncall/person-edits.ts";
 import { asViewerOf, mayEdit, teamOf } from "#teams/access.ts";
+import { authorizeDefinition } from "#teams/host-limits.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf, definitionBody } from "../middleware/validate.ts";
 import { type Sent, sortedDeep } from "../response.ts";
-import { type Call, type RouteRequest, routesUsing, type WithParams } from "../route.ts";
+import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"definitions" | "oncall" | "users">;
+type Uses = Services<"config" | "definitions" | "oncall" | "tasks" | "users">;
 const route = routesUsing<Uses>();
 
 export const people = [
@@ -42,15 +43,9 @@ export const people = [
     "PATCH /people/:id",
     (call, services) => {
       const { body, user } = call;
-      if (body.methods == null) {
-        const person = changeable(
-          call,
-          "change only their own time off and phone numbers",
-          services,
-        );
+      const person = findPerson(call.params.id, services);
+      if (body.methods == null)
         return saveChange(call, person, changed(person, body), "api", services);
-      }
-      const person = changeable(call, "change only their own contact methods", services);
       if (body.phones != null) throw badRequest("set either methods or phones, not both");
       const ways = validating(() =>
         ownMethods(person, accepted(readPerson({ ...person, ways: body.methods })).ways, {
@@ -73,7 +68,7 @@ export const people = [
   route(
     "POST /people/:id/tests",
     async (call, services) => {
-      const person = changeable(call, "test only their own contact methods", services);
+      const person = findPerson(call.params.id, services);
       const { way } = call.body;
       const method = person.ways[way - 1];
       if (method === undefined) throw badRequest(`${person.id} has no contact method ${way}`);
@@ -102,7 +97,7 @@ export const people = [
   }),
 ];
 
-export function findPerson(id: string, { oncall }: Uses): PersonDefinition {
+export function findPerson(id: string, { oncall }: Services<"oncall">): PersonDefinition {
   const person = oncall.people().find((one) => one.id === id);
   if (person === undefined) throw unknown(`there is no person ${id}`);
   return person;
@@ -111,19 +106,6 @@ export function findPerson(id: string, { oncall }: Uses): PersonDefinition {
 /** The ID of the person whom the user may manage as their own, or an empty string. */
 function ownPerson(user: Principal, services: Uses): string {
   return (isAllowed(user, "respond") && personOf(user, services)) || "";
-}
-
-function changeable(
-  { params: { id }, user }: RouteRequest & WithParams<"id">,
-  limit: string,
-  services: Uses,
-): PersonDefinition {
-  if (
-    !mayEdit(user, teamOf({ kind: "person", key: id }, services)) &&
-    ownPerson(user, services) !== id
-  )
-    throw new ApiError(403, `user ${user.name} can ${limit}`);
-  return findPerson(id, services);
 }
 
 /** Users who may edit the whole person are not limited, because they can replace it anyway. */
@@ -146,6 +128,13 @@ async function save<T extends { readonly id: string }>(
   services: Uses,
 ): Promise<Sent<Person>> {
   const { clock, oncall } = services;
+  const old = oncall.people().find(({ id }) => id === given.id);
+  await authorizeDefinition(
+    user,
+    old && { ...old },
+    { kind: "person", name: given.id, body: given },
+    services,
+  );
   const gaps = gapsOfEdits(oncall, { people: new Map([[given.id, given]]) }, clock.now().ms);
   const saved = unwrapEdit(await oncall.savePerson(given, source));
   warn(...gaps);

@@ -2,7 +2,8 @@
 
 import { gapsOfEdits } from "#oncall/escalation-gaps.ts";
 import type { Rota } from "#oncall/rota.ts";
-import { authorizeOwner, mayEdit, teamOf } from "#teams/access.ts";
+import { mayEdit, teamOf } from "#teams/access.ts";
+import { authorizeDefinition } from "#teams/host-limits.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { definitionBody } from "../middleware/validate.ts";
 import { routesUsing, type WithParams } from "../route.ts";
@@ -10,7 +11,7 @@ import type { Services } from "../services.ts";
 import { redacted, shiftJson, spanOf } from "./oncall.ts";
 import { definitionOf, unwrapEdit } from "./people.ts";
 
-type Uses = Services<"definitions" | "oncall">;
+type Uses = Services<"config" | "definitions" | "oncall" | "tasks">;
 const route = routesUsing<Uses>();
 
 export const rotas = [
@@ -26,8 +27,16 @@ export const rotas = [
   }),
   route(
     "PUT /rotas/:id",
-    async (call, { clock, oncall }) => {
+    async (call, services) => {
+      const { clock, oncall } = services;
       const given = definitionOf(call);
+      const old = oncall.rotas().find(({ id }) => id === given.id);
+      await authorizeDefinition(
+        call.user,
+        old && { ...old },
+        { kind: "rota", name: given.id, body: given },
+        services,
+      );
       const gaps = gapsOfEdits(oncall, { rotas: new Map([[given.id, given]]) }, clock.now().ms);
       const saved = unwrapEdit(await oncall.saveRota(given));
       call.warn(...gaps);
@@ -45,7 +54,6 @@ export const rotas = [
     definitionBody("rota"),
   ),
   route("POST /rotas/:id/rehearse", async ({ params, user }, services) => {
-    authorizeOwner(user, { kind: "rota", key: params.id }, services);
     const result = await services.oncall.sendTestNotifications(params.id, (kind, key) => {
       const team = teamOf({ kind, key }, services);
       return team === undefined || mayEdit(user, team);
@@ -58,7 +66,7 @@ export const rotas = [
   }),
 ];
 
-export function rotaOf({ params }: WithParams<"id">, { oncall }: Uses): Rota {
+export function rotaOf({ params }: WithParams<"id">, { oncall }: Services<"oncall">): Rota {
   const rota = oncall.rotas().find(({ id }) => id === params.id);
   if (rota === undefined) throw unknown(`there is no rota ${params.id}`, "unknown-rota");
   return rota;

@@ -31,7 +31,7 @@ export const sessions = [
   route(
     "POST /sessions",
     async (call, services) => {
-      const { name, password } = call.body;
+      const [name, password] = [call.body.name.trim(), call.body.password];
       const opened = await checkedLogin(name, () =>
         usersOf(services).signIn(name, password, call.sender()),
       );

@@ -14,10 +14,11 @@ import { isPlainNumber, sorted } from "#lib/formats/json.ts";
 import type { RunningReplay } from "#replay/replays/replay-service.ts";
 import type { ShownTask } from "#tasks/cluster/cluster-tasks.ts";
 import type { StartCheck, TaskMember } from "#tasks/ports.ts";
-import { taskChangeOf } from "#tasks/task-change.ts";
+import { type TaskChange, taskChangeOf } from "#tasks/task-change.ts";
 import type { Inspection } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { asViewerOf } from "#teams/access.ts";
+import { scriptAuthorizer } from "#teams/host-limits.ts";
 import { badRequest, required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { listResponse } from "../middleware/long-list.ts";
@@ -37,7 +38,7 @@ import {
 import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "recordings" | "routes" | "tasks">;
+type Uses = Services<"alerts" | "config" | "recordings" | "routes" | "tasks">;
 const route = routesUsing<Uses>();
 
 const taskId = ({ params }: WithParams<"id">): string => required(params.id, "task id");
@@ -59,7 +60,7 @@ export const tasks = [
     });
   }),
   route("POST /tasks", async (call, services) => {
-    const change = taskChangeOf(call.body, services.language);
+    const change = changeOf(call, services);
     const task = await services.tasks.create(change, checkOf(call));
     if (task.cluster && change.cluster === undefined) warnOfSharedChange(call, "task", services);
     return savedResponse(call, task, services);
@@ -101,7 +102,7 @@ export const tasks = [
       const id = taskId(call);
       const ifModified = call.query["if-modified"];
       const change = {
-        ...taskChangeOf(call.body, services.language),
+        ...changeOf(call, services),
         ...(ifModified === undefined ? {} : { ifModified }),
       };
       const { restart } = call.query;
@@ -151,6 +152,10 @@ async function savedResponse(
   const { warnings, advisories } = await taskAdvice([task], services);
   warn(warnings.join("; "), ...(await advisoriesOf({ tasks: [task] }, services)), ...advisories);
   return response;
+}
+
+function changeOf({ body, user }: Call<"POST /tasks">, services: Uses): TaskChange {
+  return { ...taskChangeOf(body, services.language), authorize: scriptAuthorizer(user, services) };
 }
 
 function checkOf({ query }: Call<"POST /tasks">): StartCheck {

@@ -3,9 +3,10 @@
 import type { Template, Vars } from "#api/tasks.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { sorted } from "#lib/formats/json.ts";
-import { templateChangeOf } from "#tasks/task-change.ts";
+import { type TemplateChange, templateChangeOf } from "#tasks/task-change.ts";
 import type { StoredTemplate } from "#tasks/task-store.ts";
 import type { TemplateInspection } from "#tasks/template-service.ts";
+import { scriptAuthorizer } from "#teams/host-limits.ts";
 import { required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
@@ -14,7 +15,7 @@ import { link, pathPart } from "../response.ts";
 import { type Call, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"tasks">;
+type Uses = Services<"config" | "tasks">;
 const route = routesUsing<Uses>();
 
 const templateId = ({ params }: WithParams<"id">): string => required(params.id, "template id");
@@ -29,7 +30,7 @@ export const templates = [
     };
   }),
   route("POST /templates", async (call, services) => {
-    const template = await services.templates.create(templateChangeOf(call.body));
+    const template = await services.templates.create(changeOf(call, services));
     if (template.cluster) warnOfSharedChange(call, "template", services);
     return templateJson(call, template, services);
   }),
@@ -48,7 +49,7 @@ export const templates = [
     "PATCH /templates/:id",
     async (call, services) => {
       const id = templateId(call);
-      const template = await services.templates.update(id, templateChangeOf(call.body));
+      const template = await services.templates.update(id, changeOf(call, services));
       if (template.cluster) warnOfSharedChange(call, "template", services);
       return templateJson(call, template, services);
     },
@@ -60,6 +61,10 @@ export const templates = [
     await services.templates.delete(id);
   }),
 ];
+
+function changeOf({ body, user }: Call<"POST /templates">, services: Uses): TemplateChange {
+  return { ...templateChangeOf(body), authorize: scriptAuthorizer(user, services) };
+}
 
 interface View {
   readonly user: Principal;

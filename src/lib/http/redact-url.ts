@@ -24,6 +24,14 @@ export function redactUrl(text: string): string {
   return `${scheme}${redactUserInfo(authority)}${redactPath(path)}${redactQuery(query)}${rest}`;
 }
 
+/** Keeps only the scheme and the host of a URL. Text that is not a URL is redacted whole. */
+export function redactAfterHost(text: string): string {
+  const [, scheme = "", authority = ""] = PARTS.exec(text) ?? [];
+  if (scheme === "") return MASK;
+  const rest = text.slice(scheme.length + authority.length);
+  return `${scheme}${redactUserInfo(authority)}${rest.length > 1 ? `/${MASK}` : rest}`;
+}
+
 /**
  * Names of headers and options whose whole value is a secret. `routing-key` matches, but
  * `incident-key` does not.

@@ -56,7 +56,7 @@ export class RecordingFiles {
    * or read.
    */
   scan(other: (name: string) => void): readonly FoundRecording[] {
-    mkdirSync(this.#dir, { recursive: true });
+    mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
     const found: FoundRecording[] = [];
     for (const name of readdirSync(this.#dir).sort()) {
       const path = join(this.#dir, name);

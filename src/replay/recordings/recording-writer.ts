@@ -118,7 +118,7 @@ function fitsOneLine(text: string): boolean {
 
 /** Streams chunks to a file, then syncs the file and its directory. */
 export async function pack(chunks: AsyncIterable<Uint8Array>, path: string): Promise<void> {
-  const file = await open(path, "w", 0o644);
+  const file = await open(path, "w", 0o600);
   try {
     for await (const chunk of chunks) await writeAll(file, chunk);
     await file.sync();

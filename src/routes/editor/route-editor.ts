@@ -30,7 +30,8 @@ import { matcherWarnings } from "#matchers/misspellings.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
-import { authorizeChanges, authorizeTeam, mayEdit } from "#teams/access.ts";
+import { authorizeChanges, mayEdit } from "#teams/access.ts";
+import type { LimitDeps } from "#teams/host-limits.ts";
 import type { RouteFeature } from "../feature.ts";
 import { editText } from "./edit-text.ts";
 import { FORMS } from "./forms.ts";
@@ -41,6 +42,7 @@ export type Uses = Runtime &
   AlertFeature &
   DefinitionFeature &
   HistoryFeature &
+  LimitDeps &
   OncallFeature &
   RouteFeature &
   TaskFeature;
@@ -88,8 +90,7 @@ function baseOf(body: RouteEditBody, services: Uses): ConfigSource {
   return source;
 }
 
-function prepare({ body, user }: EditCall, services: Uses) {
-  authorizeTeam(user, body);
+function prepare({ body }: EditCall, services: Uses) {
   const base = baseOf(body, services);
   const owner = body.team === undefined ? {} : { team: body.team };
   const source = { ...base, ...owner, text: editText(base.text, body.edit) };
@@ -112,7 +113,7 @@ export async function saveEdit(call: EditCall, services: Uses): Promise<void> {
     async authorize({ changes }) {
       // Another apply may have finished while this one waited for the lock.
       baseOf(call.body, services);
-      await authorizeChanges(call.user, state, changes, transactions.services);
+      await authorizeChanges(call.user, state, changes, services);
     },
     origin: { user: call.user.name, address: call.sender() },
   });
@@ -129,7 +130,7 @@ export async function previewEdit(call: EditCall, services: Uses): Promise<Route
   const { source, state, cautions } = prepare(call, services);
   const { routes, transactions } = services;
   const { changes, declared, notes, warnings } = await planState(state, transactions.services);
-  await authorizeChanges(call.user, state, changes, transactions.services);
+  await authorizeChanges(call.user, state, changes, services);
   await checkedSteps(changes, transactions.services);
   const matchers = [...allRoutes(configOf(source).route)].flatMap((route) =>
     route.matchers.map(({ matcher }) => matcher),
@@ -171,13 +172,9 @@ async function movesTo(
 
 /** Also works for a receiver that no route uses, and that therefore has no handlers. */
 export async function testReceiver(
-  {
-    body,
-    user,
-  }: { readonly body: RequestBody<"POST /alerts/routes/tests">; readonly user: Principal },
+  { body }: { readonly body: RequestBody<"POST /alerts/routes/tests"> },
   services: Uses,
 ) {
-  authorizeTeam(user, body);
   const { clock, delivery, oncall } = services;
   const { source } = currentFile(body.team, services);
   const name = body.team === undefined ? body.name : withinTeam(body.team, body.name);

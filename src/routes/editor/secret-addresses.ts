@@ -4,7 +4,7 @@ import { propertiesOf } from "#alert/options/option-schema.ts";
 import { configOf } from "#alertmanager/config/config.ts";
 import { ConfigError, parseConfig } from "#alertmanager/config/reader.ts";
 import { FILE_SECRECY } from "#alertmanager/config/redact.ts";
-import { serviceEntryOf } from "#alertmanager/integration.ts";
+import { ADDRESS_KEY, serviceEntryOf } from "#alertmanager/integration.ts";
 import { stringsIn } from "#alertmanager/secret-references.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
@@ -62,12 +62,10 @@ export function leavesOf(value: unknown, marked: unknown, path = ""): readonly L
   );
 }
 
-/** The keys that decide where an integration connects. */
-const ADDRESS = /^(url|api_url|app_url|webhook_url|smarthost|.*\.(proxy|token)_url)(_file)?$/;
-
 function isAddressKey(type: string, config: unknown, path: string): boolean {
   const entry = serviceEntryOf({ type, config });
-  if (entry === undefined) return ADDRESS.test(path) && !(type === "pushover" && path === "url");
+  if (entry === undefined)
+    return ADDRESS_KEY.test(path) && !(type === "pushover" && path === "url");
   const schema = HANDLER_KINDS.find(({ kind }) => kind === entry.kind)?.options;
   const name = path.replace(/^options\./, "");
   const option = schema && propertiesOf(schema)[name];

@@ -2,7 +2,7 @@
 
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useCanRespond } from "../api/user.ts";
+import { useCanEdit, useCanRespond, useOwnTeams } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { formatRoughDuration, pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
@@ -17,7 +17,8 @@ const load = async (signal: AbortSignal) =>
 export function RejectedAlerts() {
   const { at, data = [], refresh } = usePolled("rejected-alerts", load, EVERY_MS);
   const { errorText, runAction } = useActionRunner(refresh);
-  const canRespond = useCanRespond();
+  const [canEdit, canRespond, teams] = [useCanEdit(), useCanRespond(), useOwnTeams()];
+  const canDismiss = canEdit || (canRespond && teams.length === 0);
   if (data.length === 0) return null;
   const dismiss = (sender: string) =>
     runAction("Could not dismiss the report", () =>
@@ -38,7 +39,7 @@ export function RejectedAlerts() {
               text={`${formatRoughDuration(Math.max(0, at - Date.parse(time)))} ago`}
             />
             : <Name>{reason}</Name>{" "}
-            {canRespond && (
+            {canDismiss && (
               <button type="button" class="link" onClick={() => dismiss(sender)}>
                 Dismiss
               </button>

@@ -59,6 +59,7 @@ export function SignIn({ session, isExpired, onDone }: Props) {
           inputRef={field}
           value={name}
           autoComplete="username"
+          autoCapitalize="none"
           required
           onChange={setName}
         />

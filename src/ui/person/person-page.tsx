@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { Person } from "#api/oncall.ts";
+import { checkNewPassword } from "#domain/passwords.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanCreate, useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
@@ -126,6 +127,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     const methods = JSON.stringify(ways) === JSON.stringify(base?.ways) ? {} : { methods: ways };
     if (isSelfService)
       return call("PATCH /people/:id", { params: { id }, body: { away, ...methods } });
+    if (joining?.password) checkNewPassword(joining.password);
     const made = await store.save(person);
     if (joining === undefined) return made;
     try {

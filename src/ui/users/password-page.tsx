@@ -1,6 +1,7 @@
 /** The page on which users change their own password. */
 
 import { useEffect, useState } from "preact/hooks";
+import { checkNewPassword } from "#domain/passwords.ts";
 import { changePassword } from "../api/api.ts";
 import { useUserName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
@@ -27,6 +28,7 @@ export function PasswordPage() {
     const { current, password, repeated } = typed;
     setDone(false);
     if (password !== repeated) throw new Error("the new passwords do not match");
+    checkNewPassword(password);
     await changePassword(name, current, password);
     setTyped(EMPTY);
     setDone(true);

@@ -2,6 +2,7 @@
 
 import { useRef, useState } from "preact/hooks";
 import type { User } from "#api/users.ts";
+import { checkNewPassword } from "#domain/passwords.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { call } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
@@ -26,6 +27,7 @@ export function UserForm({ user, onDone, onCancel }: Props) {
   const permissions = permissionsOf(draft);
   const { errorText, submit } = useSubmit(async () => {
     // An empty field keeps the current password.
+    if (password !== "") checkNewPassword(password);
     const body = { type, permissions, ...(password === "" ? {} : { password }) } as const;
     if (user === undefined) await call("POST /users", { body: { name, ...body } });
     else await call("PATCH /users/:name", { params: { name: user.name }, body });

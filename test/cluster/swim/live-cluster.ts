@@ -148,7 +148,7 @@ export class LiveMember {
       onClusterId: (id) => {
         this.clusterId = id;
       },
-      needsToken: this.tokens.isRequired,
+      needsToken: () => this.tokens.isRequired,
       issueToken: () => this.tokens.issue().token,
       findToken: (tokenId) => this.tokens.find(tokenId),
       rejectJoin: (token) => (this.tokens.consume(token) ? undefined : "a token is needed"),

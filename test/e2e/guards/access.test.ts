@@ -21,8 +21,18 @@ beforeAll(async () => {
     startLone({ directory: join(scratch, "open") }),
     startLone({ directory: join(scratch, "guarded"), http, sections }),
   ]);
-  mustRun("kapacitor", "-url", guarded.url, "user", "add", "root", "-password", "p", "-admin");
-  const as = guarded.url.replace("//", "//root:p@");
+  mustRun(
+    "kapacitor",
+    "-url",
+    guarded.url,
+    "user",
+    "add",
+    "root",
+    "-password",
+    "long-enough",
+    "-admin",
+  );
+  const as = guarded.url.replace("//", "//root:long-enough@");
   mustRun(
     "kapacitor",
     "-url",
@@ -31,7 +41,7 @@ beforeAll(async () => {
     "add",
     "reader",
     "-password",
-    "p",
+    "long-enough",
     "-permissions",
     "all",
   );
@@ -42,7 +52,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true });
 });
 
-const basic = (user: string) => ({ Authorization: `Basic ${btoa(`${user}:p`)}` });
+const basic = (user: string) => ({ Authorization: `Basic ${btoa(`${user}:long-enough`)}` });
 
 async function post(url: string, body: string, headers: Record<string, string> = {}) {
   const answer = await fetch(url, { method: "POST", body, headers });
@@ -105,7 +115,7 @@ describe("with users", () => {
       1,
       expect.stringContaining("only with a token"),
     ]);
-    const as = guarded.url.replace("//", "//root:p@");
+    const as = guarded.url.replace("//", "//root:long-enough@");
     const token = mustRun("kapacitorctl", "member", "token", "-url", as).trim();
     expect(add("-token", token)).toMatchObject({
       code: 0,
@@ -127,7 +137,7 @@ describe("without", () => {
     const lone = await startLone({ directory: join(scratch, "exposed"), host: "0.0.0.0" });
     const { port } = new URL(lone.url);
     const warning =
-      `anyone who can reach port ${port} has full access: ` +
+      `anyone who can reach port ${port} can change rules and read handlers: ` +
       "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address";
     try {
       await until("the warning", () => lone.log().includes(warning));

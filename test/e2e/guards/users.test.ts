@@ -62,21 +62,51 @@ describe("users", () => {
   test("the first needs no credentials, and nobody gets in without them afterwards", async () => {
     const daemon = await open();
     expect(await ask(daemon, undefined, `${V1}/ping`)).toStartWith("401 ");
-    mustRun("kapacitor", "-url", daemon.url, "user", "add", "root", "-password", "s", "-admin");
-    const second = cli("kapacitor", "-url", daemon.url, "user", "add", "mallory", "-password", "s");
+    mustRun(
+      "kapacitor",
+      "-url",
+      daemon.url,
+      "user",
+      "add",
+      "root",
+      "-password",
+      "long-enough",
+      "-admin",
+    );
+    const second = cli(
+      "kapacitor",
+      "-url",
+      daemon.url,
+      "user",
+      "add",
+      "mallory",
+      "-password",
+      "long-enough",
+    );
     expect([second.code, second.stderr]).toEqual([
       3,
       "Error: unable to parse authentication credentials; pass credentials in -url or KAPACITOR_URL: " +
         `http://USER:PASSWORD@${new URL(daemon.url).host}\n`,
     ]);
-    const as = withUser(daemon, "root:s");
-    mustRun("kapacitor", "-url", as, "user", "add", "bob", "-password", "p", "-permissions", "api");
+    const as = withUser(daemon, "root:long-enough");
+    mustRun(
+      "kapacitor",
+      "-url",
+      as,
+      "user",
+      "add",
+      "bob",
+      "-password",
+      "long-enough",
+      "-permissions",
+      "api",
+    );
     expect(mustRun("kapacitor", "-url", as, "user", "list")).toBe(
       "Name Type      Permissions\nbob  normal    api\nroot admin     \n",
     );
-    mustRun("kapacitor", "-url", `${daemon.url}?u=bob&p=p`, "list", "tasks");
+    mustRun("kapacitor", "-url", `${daemon.url}?u=bob&p=long-enough`, "list", "tasks");
     await daemon.restart();
-    expect(await ask(daemon, basic("bob:p"), `${V1}/tasks`)).toStartWith("200 ");
+    expect(await ask(daemon, basic("bob:long-enough"), `${V1}/tasks`)).toStartWith("200 ");
     expect(await ask(daemon, basic("bob:q"), `${V1}/tasks`)).toStartWith("401 ");
     expect(await ask(daemon, await bearer("bob"), `${V1}/tasks`)).toStartWith("200 ");
     expect(await ask(daemon, await bearer("bob", "other"), `${V1}/tasks`)).toStartWith(
@@ -84,18 +114,28 @@ describe("users", () => {
     );
     for (const path of ["/debug/vars", "/debug/pprof/", "/debug/pprof/cmdline"]) {
       expect(await ask(daemon, undefined, V1 + path)).toStartWith("401 ");
-      expect(await ask(daemon, basic("bob:p"), V1 + path)).toStartWith("200 ");
+      expect(await ask(daemon, basic("bob:long-enough"), V1 + path)).toStartWith("200 ");
     }
   });
 
   test("write to the databases they may write to, by password and by token", async () => {
     const daemon = await open();
-    mustRun("kapacitor", "-url", daemon.url, "user", "add", "root", "-password", "s", "-admin");
-    const as = withUser(daemon, "root:s");
+    mustRun(
+      "kapacitor",
+      "-url",
+      daemon.url,
+      "user",
+      "add",
+      "root",
+      "-password",
+      "long-enough",
+      "-admin",
+    );
+    const as = withUser(daemon, "root:long-enough");
     const grant = (list: string) =>
       mustRun("kapacitor", "-url", as, "user", "grant", "wanda", "-permissions", list);
-    mustRun("kapacitor", "-url", as, "user", "add", "wanda", "-password", "p");
-    const both = [basic("wanda:p"), await bearer("wanda")];
+    mustRun("kapacitor", "-url", as, "user", "add", "wanda", "-password", "long-enough");
+    const both = [basic("wanda:long-enough"), await bearer("wanda")];
     const write = (authorization: string, db: string) =>
       ask(daemon, authorization, `/write?db=${db}`, "cpu v=1");
     for (const each of both) expect(await write(each, "a")).toStartWith("403 ");
@@ -138,8 +178,18 @@ describe.skipIf(missing !== undefined)(
       const [token, otherToken] = [await tokenOf("telegraf"), await tokenOf("other")];
       expect(token).not.toBe(otherToken);
 
-      mustRun("kapacitor", "-url", daemon.url, "user", "add", "root", "-password", "s", "-admin");
-      const as = withUser(daemon, "root:s");
+      mustRun(
+        "kapacitor",
+        "-url",
+        daemon.url,
+        "user",
+        "add",
+        "root",
+        "-password",
+        "long-enough",
+        "-admin",
+      );
+      const as = withUser(daemon, "root:long-enough");
       const tick = join(directory, "t.tick");
       writeFileSync(tick, `dbrp "telegraf"."autogen"\nstream|from()|httpOut('out')\n`);
       mustRun("kapacitor", "-url", as, "define", "t", "-tick", tick);
@@ -147,7 +197,9 @@ describe.skipIf(missing !== undefined)(
       const arrived = async (value: number): Promise<void> => {
         await influx.write("telegraf", `cpu v=${value} ${value}`);
         await until(`the point ${value}`, async () =>
-          (await ask(daemon, basic("root:s"), `${V1}/tasks/t/out`)).includes(`,${value}]`),
+          (await ask(daemon, basic("root:long-enough"), `${V1}/tasks/t/out`)).includes(
+            `,${value}]`,
+          ),
         );
       };
       await arrived(5);
@@ -168,7 +220,7 @@ describe.skipIf(missing !== undefined)(
       await arrived(7);
 
       await influx.query("DROP DATABASE other");
-      expect(await ask(daemon, basic("root:s"), `${V1}/subscriptions`, "")).toBe("204 ");
+      expect(await ask(daemon, basic("root:long-enough"), `${V1}/subscriptions`, "")).toBe("204 ");
       expect(await write("other", basic(`~subscriber:${otherToken}`))).toStartWith(
         '401 {"error":"invalid subscription token"',
       );

@@ -200,7 +200,8 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
     await page.locator(".who summary").click();
     await page.getByRole("link", { name: "Change password" }).click();
     await page.getByLabel("Current password").fill("secret");
-    for (const field of await page.getByLabel("new password").all()) await field.fill("another");
+    for (const field of await page.getByLabel("new password").all())
+      await field.fill("another one");
     await page.getByRole("button", { name: "Change password" }).click();
     await page.getByText("Password changed.").waitFor();
     await page.goto(`${daemon.url}/#alerts`);

@@ -18,7 +18,7 @@ import { until } from "#test/support/until.ts";
 const missing = browserMissing();
 const HOSTILE = `<img src=x onerror="document.title='run'">'"\u202egnp`;
 const SHOWN = HOSTILE.replace("\u202e", "[U+202E]");
-const ADMIN = { name: "ann", password: "secret" };
+const ADMIN = { name: "ann", password: "long-enough" };
 
 let daemon: LoneDaemon;
 let browser: Browser;

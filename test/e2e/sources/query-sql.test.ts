@@ -1,7 +1,7 @@
 /** SQL rules on the compiled binary, against PostgreSQL, MariaDB and MySQL. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -87,6 +87,7 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
         '[alert]\ntrouble-after = "1s"\n',
         section("app"),
         section("small", 'rows-max = 2\nbytes-max = 1000\ntimeout = "2s"\nconnections = 1'),
+        section("plain", 'password = "plain"', "plain"),
         section("owner", "", dialect.admin),
         section("secure", `tls = true\nssl-ca = "${authority.path("ca.pem")}"`),
         section("untrusted", "tls = true"),
@@ -256,6 +257,27 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
         /certificate|verify/,
       );
     });
+
+    const encrypted =
+      kind === "postgres"
+        ? "SELECT 1 AS one FROM pg_stat_ssl WHERE pid = pg_backend_pid() AND ssl"
+        : `SELECT 1 AS one FROM ${kind === "mysql" ? "performance" : "information"}_schema.session_status WHERE variable_name = 'Ssl_cipher' AND variable_value <> ''`;
+
+    test("an entry without TLS keys uses the TLS that the server offers", async () => {
+      expect(await preview(encrypted, "", "owner")).toMatchObject({ error: "", total: 1 });
+    });
+
+    if (kind === "postgres")
+      test("an account that the server admits only without TLS still logs in", async () => {
+        const [{ hba_file: path }] = await server.admin("SHOW hba_file");
+        writeFileSync(path, `hostssl all plain all reject\n${readFileSync(path, "utf8")}`);
+        await server.admin("CREATE ROLE plain LOGIN");
+        await server.admin("ALTER ROLE plain PASSWORD 'plain'; SELECT pg_reload_conf()");
+        await until("the server rejects TLS for the account", async () => {
+          const { error, total } = await preview(encrypted, "", "plain");
+          return error === "" && total === 0;
+        });
+      });
 
     test("the recipe's backtest and recording bind each period, and find the same alert", async () => {
       await clear();

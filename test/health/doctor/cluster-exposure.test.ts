@@ -93,7 +93,7 @@ describe("the API", () => {
     "without authentication at %s warns with the actual port",
     (address) => {
       expect(warnings(`bind-address = "${address}"`, 9095)).toEqual([
-        "anyone who can reach port 9095 has full access: " +
+        "anyone who can reach port 9095 can change rules and read handlers: " +
           "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address",
       ]);
     },

@@ -81,7 +81,7 @@ test("a single receiver for health alerts is reported once", () => {
 
 test("a public URL without authentication", () => {
   expect(told({ isOpen: true }, {})).toEqual([
-    "a→a login: [http] public-url is set, and anyone who can reach that address has full access",
+    "a→a login: [http] public-url is set, and anyone who can reach that address can change rules",
   ]);
 });
 

@@ -3,7 +3,10 @@
 import { expect, test } from "bun:test";
 import { administrator, type Permission } from "#auth/permissions.ts";
 import { UserService } from "#auth/user-service.ts";
+import { redactOptions } from "#handlers/redaction/options.ts";
+import { redactScript, redactVars } from "#handlers/redaction/script.ts";
 import { optionsFor, scriptFor, varsFor } from "#http/middleware/redact.ts";
+import { MASKED } from "#lib/secrets/redact.ts";
 import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 
@@ -14,18 +17,20 @@ test.each([
   ["|alert().pagerDuty2().routingKey ( 'k' )", "|alert().pagerDuty2().routingKey ( 'REDACTED' )"],
   ["var apiKey = '''it's'''", "var apiKey = 'REDACTED'"],
   [".header('X-Auth-Token', 'it\\'s')", ".header('X-Auth-Token', 'REDACTED')"],
-  [".header('Accept', 'text/x')", "same"],
-  [
-    ".post('https://h/{{ index .Tags \"a b\" }}?sig=k&a=b')",
-    ".post('https://h/{{ index .Tags \"a b\" }}?sig=REDACTED&a=b')",
-  ],
+  [".header('Accept', 'text/x').id('a')", ".header('Accept', 'REDACTED').id('a')"],
+  [".post('http://h:1/a?b').post('http://h/')", ".post('http://h:1/REDACTED').post('http://h/')"],
+  ["|httpPost('http://h' + '/a')", "|httpPost('http://h' + 'REDACTED')"],
+  ["var u = 'http://h/a' x.post(u)", "var u = 'REDACTED' x.post(u)"],
+  [".zenoss().url('http://h/a')", ".zenoss().url('http://h/REDACTED')"],
+  [".exec('/bin/x').message('http://wiki/disk')", "same"],
+  [".post('https://h/{{ index .Tags \"a b\" }}?sig=k&a=b')", ".post('https://h/REDACTED')"],
   [
     "// don't: .post('http://u:k@h/') or http://h/?token=k",
     "// don't: .post('http://u:REDACTED@h/') or http://h/?token=REDACTED",
   ],
   [
     ".exec('/bin/x', '--token', 'k', '--key=k', '-v')",
-    ".exec('/bin/x', '--token', 'REDACTED', '--key=REDACTED', '-v')",
+    ".exec('/bin/x', 'REDACTED', 'REDACTED', 'REDACTED', 'REDACTED')",
   ],
   [`.crit(lambda: "token" == 'a' AND "v" > 0)`, "same"],
   [".ntfy().topic('anna-pager')", ".ntfy().topic('REDACTED')"],
@@ -76,14 +81,27 @@ test.each([
     ["restart", "db-eu-central-1.example"],
     ["restart", "db-eu-central-1.example"],
   ],
-])("the arguments %j are redacted alike in options, vars and scripts", (args, shown) => {
-  const reader = may("read");
-  expect(optionsFor(reader, "exec", { args })).toEqual({ args: shown });
+])("the arguments %j are redacted alike in a diff's options, vars and scripts", (args, shown) => {
+  expect(redactOptions("exec", { args }, MASKED)).toEqual({ args: shown });
   const list = (items: string[]) => ({ args: { type: "list", value: items.map(text) } });
-  expect(varsFor(reader, list(args), "")).toEqual(list(shown));
+  expect(redactVars(list(args), "", MASKED)).toEqual(list(shown));
   const script = (items: string[]) =>
     `.exec('/bin/x', ${items.map((one) => `'${one}'`).join(", ")})`;
-  expect(scriptFor(reader, script(args))).toBe(script(shown));
+  expect(redactScript(script(args), MASKED).text).toBe(script(shown));
+});
+
+test("a reader sees a receiver's host, header names and program, and nothing after them", () => {
+  const reader = may("read");
+  expect(
+    optionsFor(reader, "post", { url: "https://h/a?b=c", headers: { "X-Team": "db" } }),
+  ).toEqual({
+    url: "https://h/REDACTED",
+    headers: { "X-Team": "REDACTED" },
+  });
+  expect(optionsFor(reader, "exec", { prog: "/bin/x", args: ["db"] })).toEqual({
+    prog: "/bin/x",
+    args: ["REDACTED"],
+  });
 });
 
 test("ntfy topics and phone numbers are redacted, and other topics are not", () => {

@@ -13,7 +13,8 @@ export function loneRoutes(
   topicPatterns: readonly string[] = [],
 ) {
   const server = { hostname: "", clusterId: "", serverId: "" };
-  const section = (name: string) => (name === "alert" ? { "secret-dirs": [] } : undefined);
+  const section = (name: string) =>
+    name === "alert" ? { "secret-dirs": ["/run/receiver-secrets"] } : undefined;
   const services = { clock, log, server, section };
   const options = { kinds: HANDLER_KINDS, services, store: NULL_TOPIC_STORE, clock, random, log };
   return new RouteService({

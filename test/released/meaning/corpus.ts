@@ -140,14 +140,17 @@ async function alerts(s: Session): Promise<void> {
 async function usersOnEachMember(s: Session): Promise<void> {
   const start = () => s.start("[auth]\nenabled = true\nbcrypt-cost = 4", "auth-enabled = true");
   const members = [await start(), await start()];
-  const urls = members.map(({ url }) => url.replace("//", "//root:dummy@"));
+  const urls = members.map(({ url }) => url.replace("//", "//root:dummy-password@"));
   for (const { url, name } of members)
-    await s.run(`-url ${url} user add root -admin -password dummy`, `administrator of ${name}`);
+    await s.run(
+      `-url ${url} user add root -admin -password dummy-password`,
+      `administrator of ${name}`,
+    );
   const token = await s.run(`-url ${urls[1]} member token`, "member token");
   await s.run(`-url ${urls[0]} member add ${members[1].rpcAddress} -token=${token}`, "member add");
   for (const [i, url] of urls.entries())
     await s.run(
-      `-url ${url} user add telegraf -password dummy -permissions write_points`,
+      `-url ${url} user add telegraf -password dummy-password -permissions write_points`,
       `user on member${i}`,
     );
 }

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "bun:test";
-import { existsSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ZERO_TIME } from "#lib/time.ts";
 import {
@@ -209,6 +209,12 @@ describe("the writer", () => {
     await expect(writer.failed).rejects.toThrow("the disk is too slow for this recording");
     await expect(writer.end()).rejects.toThrow("the disk is too slow for this recording");
   });
+});
+
+test("only its owner can read a recording", async () => {
+  const made = await world();
+  await new StreamRecordingWriter(made.path("own.srpl")).end();
+  expect(statSync(made.path("own.srpl")).mode & 0o777).toBe(0o600);
 });
 
 describe("deleting", () => {

@@ -1,0 +1,7 @@
+/** The refusal of something that only the server's own host may do without authentication. */
+export function ownHostOnly(action: string): string {
+  return (
+    `${action} is allowed only from the server's own host; ` +
+    'to allow it from here, enable authentication, or set [http] anonymous-access = "unrestricted"'
+  );
+}
