@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { isUpgraded, PROTOCOL, splitProtocolRole, withProtocolRole } from "#cluster/protocol.ts";
+import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import {
   releaseError,
   unsupportedMemberLogger,
@@ -58,4 +59,12 @@ test.each([
 ])("a server of release %s is too old to be added: %p", async (version, isRefused) => {
   const error = await releaseError({ callAddress: async () => ({ version }) }, "b:9091");
   expect(error?.includes(`b:9091 runs release ${version}`) ?? false).toBe(isRefused);
+});
+
+test("a server that joins while it starts is accepted, and one that does not respond is not", async () => {
+  const failing = (reason) => ({
+    callAddress: () => Promise.reject(new RpcError(reason, "failed")),
+  });
+  expect(await releaseError(failing("busy"), "b:9091")).toBeUndefined();
+  await expect(releaseError(failing("unreachable"), "b:9091")).rejects.toThrow("failed");
 });

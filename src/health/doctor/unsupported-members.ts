@@ -3,6 +3,7 @@
 import { OFFER_MS } from "#cluster/limits.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import { isUnsupported, PREVIOUS_RELEASE } from "#cluster/protocol.ts";
+import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { callAddress } from "#cluster/rpc/typed-calls.ts";
 import type { Log } from "#lib/log.ts";
 import { memberFacts } from "../calls/member-facts.ts";
@@ -14,7 +15,11 @@ const ADVICE = `upgrade it to ${PREVIOUS_RELEASE} or later`;
 /** Returns an error if the server is too old to be added. Rejects if it does not respond. */
 export async function releaseError(rpc: Rpc, address: string): Promise<string | undefined> {
   const options = { payload: null, timeoutMs: OFFER_MS };
-  const { version } = await callAddress(rpc, memberFacts, address, options);
+  const { version } = await callAddress(rpc, memberFacts, address, options).catch((error) => {
+    // A server that joins while it starts does not serve this call yet. If it is too old, the log says so.
+    if (error instanceof RpcError && error.reason === "busy") return { version: PREVIOUS_RELEASE };
+    throw error;
+  });
   if (!Bun.semver.satisfies(version, `<${PREVIOUS_RELEASE}`)) return undefined;
   return `the server at ${address} runs release ${version}, which is too old for this cluster: ${ADVICE}`;
 }
