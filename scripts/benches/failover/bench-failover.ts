@@ -415,9 +415,16 @@ function oneMore(): Promise<Figure> {
     await cluster.defineTask(topic);
     cluster.defineHandler(cluster.at(0), topic, "hook");
     cluster.webhook.received.length = 0;
+    const token = await runWhileServing(
+      "kapacitorctl",
+      "member",
+      "token",
+      "-url",
+      added.process.url,
+    );
     const start = performance.now();
     const words = ["member", "add", "-url", cluster.at(0).process.url, added.process.rpcAddress];
-    const adding = runWhileServing("kapacitorctl", ...words);
+    const adding = runWhileServing("kapacitorctl", ...words, "-token", token.trim());
     const seenMs = await timeUntil("seen by all", () => allAlive(cluster));
     await adding;
     const sent = async (): Promise<number> =>

@@ -77,10 +77,10 @@ client-id = "${CLIENT.id}"\nclient-secret = "${CLIENT.secret}"\ndefault-permissi
     "eva",
     "-admin",
     "-password",
-    "pw",
+    "long-enough",
   );
   const run = (program: string, ...args: string[]) =>
-    runWhileServing(program, "-url", url.replace("://", "://eva:pw@"), ...args);
+    runWhileServing(program, "-url", url.replace("://", "://eva:long-enough@"), ...args);
   for (const [path, text] of Object.entries(FILES(webhook.url)))
     await Bun.write(join(directory, "alerts", path), text);
   await run("kapacitor", "apply", join(directory, "alerts"));
@@ -92,7 +92,9 @@ client-id = "${CLIENT.id}"\nclient-secret = "${CLIENT.secret}"\ndefault-permissi
   expect(await (await fetch(calendar)).text()).toStartWith("BEGIN:VCALENDAR");
 
   const write = { method: "POST", body: "disk v=1" };
-  expect((await fetch(`${url}write?db=telegraf&rp=autogen&u=eva&p=pw`, write)).status).toBe(204);
+  expect(
+    (await fetch(`${url}write?db=telegraf&rp=autogen&u=eva&p=long-enough`, write)).status,
+  ).toBe(204);
   const { body } = await found("the notification", () => webhook.received[0]);
   const [alertUrl, ackUrl] = body.details.replaceAll("&amp;", "&").split(" ");
   expect([alertUrl, ackUrl]).toEqual([
@@ -133,7 +135,7 @@ client-id = "${CLIENT.id}"\nclient-secret = "${CLIENT.secret}"\ndefault-permissi
   await page.locator(".who summary").click();
   await page.getByRole("button", { name: "Sign out" }).click();
   await page.getByLabel("Username").fill("eva");
-  await page.getByLabel("Password").fill("pw");
+  await page.getByLabel("Password").fill("long-enough");
   await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByRole("link", { name: "db1 is full" }).waitFor();
   const own = (await page.context().cookies()).filter(({ name }) => name.startsWith("kapacitor"));

@@ -28,7 +28,7 @@ describe.if((browserMissing() ?? missingProgram("nginx")) === undefined)("single
   let accessLog: string;
 
   const run = (program: string, ...args: string[]) =>
-    runWhileServing(program, "-url", members[0].url.replace("://", "://eva:pw@"), ...args);
+    runWhileServing(program, "-url", members[0].url.replace("://", "://eva:long-enough@"), ...args);
 
   beforeAll(async () => {
     const directory = mkdtempSync(join(tmpdir(), "kapacitor-sign-on-"));
@@ -71,7 +71,7 @@ describe.if((browserMissing() ?? missingProgram("nginx")) === undefined)("single
       "eva",
       "-admin",
       "-password",
-      "pw",
+      "long-enough",
     );
     for (const { url: own, rpcAddress } of [b, c]) {
       const token = (await runWhileServing("kapacitorctl", "-url", own, "member", "token")).trim();
@@ -79,7 +79,7 @@ describe.if((browserMissing() ?? missingProgram("nginx")) === undefined)("single
     }
     const post = async (method: string, path: string, body: unknown) => {
       const headers = {
-        Authorization: `Basic ${btoa("eva:pw")}`,
+        Authorization: `Basic ${btoa("eva:long-enough")}`,
         "Content-Type": "application/json",
       };
       const init = { method, headers, body: JSON.stringify(body) };
@@ -215,7 +215,7 @@ describe.if((browserMissing() ?? missingProgram("nginx")) === undefined)("single
     const page = await toProvider();
     await expectFailure(page, "the identity provider is not reachable: connection refused");
     await page.getByLabel("Username").fill("eva");
-    await page.getByLabel("Password").fill("pw");
+    await page.getByLabel("Password").fill("long-enough");
     await page.getByRole("button", { name: "Sign in" }).click();
     expect(await page.locator(".who summary").textContent()).toBe("eva");
     await page.close();
