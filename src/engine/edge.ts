@@ -259,10 +259,10 @@ export class Edge implements NodeInput {
     return nextTimeOf(this.#to);
   }
 
-  progress(group: Group | undefined, ms: number, ns: number): void {
+  progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
     if (!this.#enter(MESSAGE_STEPS)) return;
     try {
-      this.#to.progress?.(group, ms, ns);
+      this.#to.progress?.(group, ms, ns, isForMerge);
     } catch (error) {
       this.#rethrow(error);
     } finally {

@@ -72,8 +72,11 @@ export interface NodeInput {
    * Advances the group's time to that of a point that was filtered out. Called only with
    * `wantsProgress`. The group is `undefined` if a node cannot tell which group the point would have
    * had, or may still emit older data for it. Only a union acts on that.
+   *
+   * With `isForMerge`, the time only ends the wait of a union or join. It must close no window,
+   * because the window may be shared with slower senders.
    */
-  progress?(group: Group | undefined, ms: number, ns: number): void;
+  progress?(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void;
   /** The time before which `progress` has no effect, in ms. If absent, every call may matter. */
   nextTime?(): number;
   /**
@@ -194,7 +197,7 @@ export class ForwardingNode implements NodeInput {
 
   /** Tells a later union or join not to wait for this input until the given time. */
   protected passTime(group: Group | undefined, ms: number, ns: number): void {
-    if (this.feedsMerge) this.out.progress?.(group, ms, ns);
+    if (this.feedsMerge) this.out.progress?.(group, ms, ns, true);
   }
 
   point(group: Group, point: Point): void {
@@ -249,8 +252,8 @@ export class ImmediateNode extends ForwardingNode {
     this.wantsProgress ||= keepsGroups && out.wantsProgress === true;
   }
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    this.out.progress?.(group, ms, ns);
+  override progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
+    this.out.progress?.(group, ms, ns, isForMerge);
   }
 
   nextTime(): number {
@@ -345,8 +348,8 @@ export class FanOut implements NodeInput {
     return Math.min(...this.#receivers.map(nextTimeOf));
   }
 
-  progress(group: Group | undefined, ms: number, ns: number): void {
-    for (const receiver of this.#receivers) receiver.progress?.(group, ms, ns);
+  progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
+    for (const receiver of this.#receivers) receiver.progress?.(group, ms, ns, isForMerge);
   }
 
   endResult(ms: number, ns: number): void {

@@ -306,3 +306,40 @@ describe("a filter that drops a branch's points", () => {
     expect(await merged(FILTER, "|shift(-3s)", UNION)).toEqual([1, 2, 3, 4, 5, 6, 7]);
   });
 });
+
+describe.each(["period(10s).every(10s)", "period(20s).every(10s)"])(
+  "a window with %s",
+  (window) => {
+    const between = [
+      "|groupBy('site')",
+      "|default().tag('k', 'v')",
+      "|shift(1ms)",
+      "|httpOut('o')",
+    ];
+
+    test.each(between)(
+      "behind %s waits for a slower host, although a union follows",
+      async (call) => {
+        const counts = [];
+        const sink = simple("sink", (out) => ({
+          ...forwarding(out),
+          point: (_group, { values }) => void counts.push(Number(values[0])),
+        }));
+        const t = new TestEngine({ specs: new Map([...NODE_SPECS, ["sink", sink]]) });
+        const script = `var none = stream|from().where(lambda: "v" > 5)
+      stream|from().groupBy('site')|where(lambda: "v" > 1)${call}|log().level('DEBUG')
+        |window().${window}.align()|count('v')|union(none)|sink()`;
+        expect(t.start("t", script)).toEqual({ kind: "started" });
+        for (const point of [
+          "fast v=2 1",
+          "fast v=0 11",
+          "slow v=2 8",
+          "slow v=2 9",
+          "slow v=2 12",
+        ])
+          await t.write(`m,site=a,h=${point}000000000\n`);
+        expect(counts).toEqual([3]);
+      },
+    );
+  },
+);

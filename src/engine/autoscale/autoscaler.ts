@@ -150,8 +150,8 @@ export class Autoscaler extends ForwardingNode {
     this.#queue.follow(() => this.out.barrier(group, ms, ns), { always: false });
   }
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    this.#queue.follow(() => this.out.progress?.(group, ms, ns), { always: false });
+  override progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
+    this.#queue.follow(() => this.out.progress?.(group, ms, ns, isForMerge), { always: false });
   }
 
   override deleteGroup(group: Group): void {

@@ -358,11 +358,11 @@ class SortedInput extends ForwardingNode {
     return nextTimeOf(this.out);
   }
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
+  override progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
     const { out } = this;
-    if (this.#sorter.isIdle) out.progress?.(group, ms, ns);
+    if (this.#sorter.isIdle) out.progress?.(group, ms, ns, isForMerge);
     else if (group !== undefined)
-      this.#sorter.addSignal(out, group, ms, ns, (own) => out.progress?.(own, ms, ns));
+      this.#sorter.addSignal(out, group, ms, ns, (own) => out.progress?.(own, ms, ns, isForMerge));
   }
 
   noData(group: Group, point: Point, fault: Fault): void {

@@ -93,8 +93,8 @@ export class TumblingWindow extends ForwardingNode {
 
   override wantsProgress = true;
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    if (group !== undefined) this.#closeIfDue(group, ms, ns);
+  override progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
+    if (group !== undefined && !isForMerge) this.#closeIfDue(group, ms, ns);
     if (this.feedsMerge)
       this.passTime(group && this.#spans.get(group)?.size ? undefined : group, ms, ns);
   }

@@ -154,8 +154,8 @@ class Eval extends ImmediateNode {
     this.#faults.endBatch(group);
   }
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    if (this.#options.tags.length === 0) super.progress(group, ms, ns);
+  override progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
+    if (this.#options.tags.length === 0) super.progress(group, ms, ns, isForMerge);
     else this.passTime(group && this.#changesGroup(group) ? undefined : group, ms, ns);
   }
 

@@ -203,8 +203,8 @@ class TimeWindow extends ForwardingNode {
     return this.#options.every > 0 && !this.#options.fillPeriod;
   }
 
-  override progress(group: Group | undefined, ms: number, ns: number): void {
-    if (group !== undefined) this.#emitIfDue(group, ms, ns);
+  override progress(group: Group | undefined, ms: number, ns: number, isForMerge?: boolean): void {
+    if (group !== undefined && !isForMerge) this.#emitIfDue(group, ms, ns);
     if (!this.feedsMerge) return;
     const isPending = group && this.#options.every > 0 && this.#spans.get(group)?.size;
     this.passTime(isPending ? undefined : group, ms, ns);
