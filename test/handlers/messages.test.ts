@@ -336,3 +336,19 @@ test("the current values follow an alert's text, with their time if they are old
     [undefined, { values: "used 100" }, { values: "", asOfMs: NOW - 3_600_000 }].map(summaryWith),
   ).toEqual(["db1 is 96% full", "db1 is 96% full (now used 100)", "db1 is 96% full (as of 03:17)"]);
 });
+
+test("a text without a number keeps its value when the value's time is shown", () => {
+  const summaryWith = (latest) => {
+    const one = alert({ host: "db1" }, {}, { latest });
+    const event = { ...one.event, topic: "cpu", message: "CPU is busy", fields: { mean: 93.7 } };
+    return messageOf([{ ...one, event }]).summary;
+  };
+  const asOfMs = NOW - 3_600_000;
+  expect(
+    [undefined, { values: "", asOfMs }, { values: "mean 99", asOfMs }].map(summaryWith),
+  ).toEqual([
+    "CPU is busy (mean 93.7)",
+    "CPU is busy (mean 93.7 as of 03:17)",
+    "CPU is busy (mean 99 as of 03:17)",
+  ]);
+});

@@ -63,7 +63,7 @@ const CHANGES = [
   "still firing",
 ] as const;
 export type Change = (typeof CHANGES)[number];
-type Viewed = MessageAlert & AlertView & { readonly change: Change; readonly suffix: string };
+type Viewed = MessageAlert & AlertView & { readonly change: Change; timeOf(ms: number): string };
 
 /** Up to this many alerts get a line each. */
 const SPELLED_OUT_MAX = 5;
@@ -82,7 +82,7 @@ export function describe(subject: MessageSubject): Message {
       ...one,
       ...alertView(one.event.topic, one.event),
       change: changeOf(one),
-      suffix: latestSuffix(one.latest, (ms) => localTimeAt(ms, subject)),
+      timeOf: (ms: number) => localTimeAt(ms, subject),
     }))
     .sort((a, b) => b.event.level - a.event.level);
   const older = olderAlerts(group, subject.isPage === true);
@@ -140,19 +140,21 @@ function hasDefaultMessage({ id, level, message }: OutgoingEvent): boolean {
 }
 
 /** The value is left out if it is ambiguous, or if the summary already has a number of its own. */
-function summaryWithValue({ event, rule, suffix, summary }: Viewed): string {
+function summaryWithValue({ event, latest, rule, summary, timeOf }: Viewed): string {
+  const suffix = latestSuffix(latest, timeOf);
   const message = summary.replace(/^(OK|INFO|WARNING|CRITICAL): /, "").trim();
   const text = alertTitle({ id: event.id, message, rule });
-  if (suffix !== "") return text + suffix;
+  if (latest?.values) return text + suffix;
   const numbers = Object.entries(event.fields).filter(([, value]) => typeof value === "number");
   const [name, value] = numbers.length === 1 ? (numbers[0] ?? []) : [];
   // The recovery of a Prometheus alert has the last value that fired.
   const isStale = event.level === OK && isFromPrometheus(event.topic, event);
-  if (typeof value !== "number" || isStale || name === DEADMAN_FIELD) return text;
-  if (/(^|\s)-?\d/.test(text)) return text;
+  if (typeof value !== "number" || isStale || name === DEADMAN_FIELD) return text + suffix;
+  if (/(^|\s)-?\d/.test(text)) return text + suffix;
   // Two decimals, but at least three digits and at most six.
   const digits = Math.min(6, Math.abs(value).toFixed(2).length - 1);
-  return `${text} (${name} ${formatRounded(value, digits)})`;
+  const values = `${name} ${formatRounded(value, digits)}`;
+  return text + (latest ? latestSuffix({ ...latest, values }, timeOf) : ` (${values})`);
 }
 
 function summaryOfMany(
