@@ -53,8 +53,17 @@ interface RuleLink {
   readonly isOfRule: boolean;
 }
 
-/** The links of Prometheus, Thanos, Mimir, Loki, vmalert and Grafana. */
-const RULE_URL = /\/(graph|explore|vmui|vmalert|alerting)\b|g0\.expr=|\/api\/v1\/\d+\/\d+\/status/;
+/** A word in the path is not enough, because scripts link to pages such as `/dags/x/graph`. */
+const RULE_URLS: readonly RegExp[] = [
+  // Prometheus, Thanos and Mimir
+  /[?&]g0\.expr=/,
+  // Loki, and vmalert with a link to Grafana
+  /\/explore\?(?:[^?]*&)?(?:left|panes)=/,
+  // vmalert, with its own page or that of VictoriaLogs
+  /\/vmalert\/alert\?|\/api\/v1\/\d+\/\d+\/status|\/vmui\/?[?#]/,
+  // Grafana
+  /\/alerting\/(?:grafana\/[\w-]+\/view|[\w-]+\/edit)(?:\?|$)/,
+];
 
 const generators = new Map<string, RuleLink>();
 let generatorsLength = 0;
@@ -64,7 +73,8 @@ function generatorOf(url: string): RuleLink {
   if (known !== undefined) return known;
   const origin = URL.parse(url)?.origin ?? "null";
   const sender = origin === "null" ? "unknown sender" : origin;
-  const generator = { url, sender, html: paragraphOf(url), isOfRule: RULE_URL.test(url) };
+  const isOfRule = RULE_URLS.some((form) => form.test(url));
+  const generator = { url, sender, html: paragraphOf(url), isOfRule };
   generatorsLength += url.length;
   if (generatorsLength > POSTED_URLS_LENGTH_MAX) {
     generators.clear();

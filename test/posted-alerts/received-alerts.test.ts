@@ -336,6 +336,10 @@ test.each([1, 3])(
 test.each([
   ["has no generatorURL", { generatorUrl: "" }, 1],
   ["links to a build instead of a rule", { generatorUrl: "https://ci.test/job/graphs/17/" }, 1],
+  ["links to a job's graph", { generatorUrl: "https://airflow.test/dags/x/graph" }, 1],
+  ["links to a graph with a query", { generatorUrl: "https://airflow.test/graph?dag_id=x" }, 1],
+  ["links to a page named explore", { generatorUrl: "https://bi.test/explore?slice_id=7" }, 1],
+  ["links to a wiki on alerting", { generatorUrl: "https://wiki.test/alerting/backup" }, 1],
   ["has no endsAt", { ends: undefined }, 1],
   ["follows a request that was only retried", {}, 0],
 ])("an alert that a script posts once expires if it %s", async (_name, change, movedMinutes) => {
@@ -354,6 +358,8 @@ test.each([
   ["Prometheus", "http://prom:9090/prometheus/graph?g0.expr=up+%3D%3D+0&g0.tab=1"],
   ["Loki", "https://grafana.test/explore?left=%7B%22queries%22%3A%5B%5D%7D"],
   ["vmalert", "http://vmalert:8880/vmalert/alert?group_id=1&alert_id=2"],
+  ["vmalert to Grafana", "https://grafana.test/explore?orgId=1&left=%7B%7D"],
+  ["vmalert to vmui", "http://logs:9428/select/vmui/#/?query=error"],
   ["an old vmalert", "http://rules:8880/api/v1/123/456/status"],
   ["Grafana", "https://grafana.test/alerting/grafana/abc/view?orgId=1"],
 ])("an alert with the link of %s is held from its first post", async (_name, generatorUrl) => {
