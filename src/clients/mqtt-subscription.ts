@@ -4,12 +4,16 @@
  * Each filter is subscribed separately, so a rejected filter does not affect the others. Rejected
  * filters are retried, because permissions may change. Some brokers disconnect instead of rejecting
  * a filter. Such a filter is subscribed last and retried less often.
+ *
+ * A persistent session keeps the subscriptions of earlier configurations, and MQTT cannot list
+ * them. Their messages are acknowledged and ignored.
  */
 
 import type { MqttClient as Connection } from "mqtt";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { brokerOptions, type MqttSettings } from "./mqtt.ts";
 import { boundMessages } from "./mqtt-message-bound.ts";
+import { topicMatcher } from "./mqtt-topics.ts";
 
 export interface SubscriptionOptions {
   readonly clock: Clock;
@@ -25,6 +29,10 @@ export interface SubscriptionOptions {
    */
   readonly take: (topic: string, payload: Uint8Array, isRetained: boolean) => Promise<void>;
   readonly tooLarge: (topic: string, bytes: number) => void;
+  /** Called for a message that matches none of `topics`. */
+  readonly ignored: (topic: string) => void;
+  /** Called with true while the broker ends each connection soon, and with false once one lasts. */
+  readonly unstable: (isUnstable: boolean) => void;
   /** Called with `undefined` on connecting, and with the reason when the connection fails. */
   readonly state: (problem: string | undefined) => void;
   /**
@@ -43,6 +51,9 @@ const REJECTED_RETRY_MS = 10_000;
  * Retry delay for a filter that makes the broker disconnect, which interrupts all other filters.
  */
 const DISCONNECT_RETRY_MS = 60_000;
+/** Two clients with one ID end each other's connection whenever they reconnect. */
+const STABLE_MS = 30_000;
+const SHORT_CONNECTIONS_REPORTED = 3;
 
 interface Filter {
   readonly topic: string;
@@ -60,6 +71,10 @@ export class MqttSubscription {
   #connection: Connection | undefined;
   #cancelRetry: Cancel = () => {};
   #isClosing = false;
+  /** Set until the current connection has lasted for `STABLE_MS`. */
+  #cancelStable: Cancel | undefined;
+  /** Number of consecutive connections that ended early. */
+  #shortConnections = 0;
 
   constructor(options: SubscriptionOptions) {
     this.#options = options;
@@ -82,20 +97,35 @@ export class MqttSubscription {
       // QoS 1 uses a persistent session, so the broker queues messages while we are disconnected.
       clean: qos === 0,
       reconnectPeriod: this.#options.reconnectMs ?? RECONNECT_MS,
+      reconnectOnConnackError: true,
       manualConnect: true,
     });
-    connection.on("error", (error) => state(error.message));
+    let lastError: string | undefined;
+    connection.on("error", (error) => {
+      lastError = error.message;
+      state(lastError);
+    });
     connection.on("close", () => {
       this.#cancelRetry();
-      if (!this.#isClosing) state("connection closed");
+      if (this.#isClosing) return;
+      this.#recordClose();
+      state(lastError ?? "connection closed");
     });
     connection.on("connect", () => {
+      lastError = undefined;
       state(undefined);
+      this.#awaitStable();
       for (const filter of this.#filters) filter.isGranted = false;
       void this.#subscribePending(connection);
     });
     const messages = boundMessages(connection, messageBytesMax);
+    const isWanted = topicMatcher(this.#options.topics);
     connection.handleMessage = ({ topic, payload, retain }, done) => {
+      if (!isWanted(topic)) {
+        this.#options.ignored(topic);
+        done();
+        return;
+      }
       const bytes = typeof payload === "string" ? Buffer.from(payload) : payload;
       const size = messages.droppedSize(bytes);
       if (size === undefined) {
@@ -116,8 +146,24 @@ export class MqttSubscription {
     const connection = this.#connection;
     if (connection === undefined) return;
     this.#isClosing = true;
+    this.#cancelStable?.();
     this.#cancelRetry();
     await new Promise<void>((resolve) => void connection.end(true, {}, () => resolve()));
+  }
+
+  #awaitStable(): void {
+    this.#cancelStable = this.#options.clock.after(STABLE_MS, () => {
+      this.#cancelStable = undefined;
+      this.#shortConnections = 0;
+      this.#options.unstable(false);
+    });
+  }
+
+  #recordClose(): void {
+    if (this.#cancelStable === undefined) return;
+    this.#cancelStable();
+    this.#cancelStable = undefined;
+    if (++this.#shortConnections === SHORT_CONNECTIONS_REPORTED) this.#options.unstable(true);
   }
 
   /** Subscribes to each pending filter in turn. Never rejects. */

@@ -25,6 +25,7 @@ afterEach(async () => {
 async function listen(...topics: readonly string[]) {
   const taken: string[] = [];
   const told: string[] = [];
+  const states: string[] = [];
   const subscription = new MqttSubscription({
     settings: {
       url: broker.url,
@@ -40,12 +41,14 @@ async function listen(...topics: readonly string[]) {
     reconnectMs: 1,
     take: async (topic, payload) => void taken.push(`${topic} ${Buffer.from(payload)}`),
     tooLarge: (topic, bytes) => told.push(`${topic} ${bytes}`),
-    state: () => {},
+    ignored: (topic) => told.push(`${topic} ignored`),
+    unstable: (isUnstable) => told.push(isUnstable ? "unstable" : "stable"),
+    state: (problem) => states.push(problem ?? "connected"),
     refused: (topic, problem) => told.push(`${topic}: ${problem ?? "granted"}`),
   });
   await subscription.open();
   undo.push(() => subscription.close());
-  return { taken, told };
+  return { states, taken, told };
 }
 
 test("topics that are wrong or refused keep no other from being read, and are asked for again", async () => {
@@ -72,6 +75,43 @@ test("a topic that ends the connection is left alone for a while", async () => {
   broker.publish("open", "1");
   await until("it is read", () => taken.length === 1);
   expect(broker.asked).toEqual(["cut", "open", "cut", "open"]);
+});
+
+test("a refused login is reported with its reason, and retried", async () => {
+  broker.refusesLogin = true;
+  const { states, taken } = await listen("a");
+  await until("it is refused repeatedly", () => states.length > 3);
+  expect([...new Set(states)]).toEqual(["Connection refused: Not authorized"]);
+  broker.refusesLogin = false;
+  await until("it is subscribed", () => broker.asked.length === 1);
+  broker.publish("a", "1");
+  await until("it is read", () => taken.length === 1);
+});
+
+test("messages of a removed topic are acknowledged and ignored, and those of all filters are taken", async () => {
+  const { taken, told } = await listen("plant/#", "+/door", "$share/group/shop/+", "$SYS/load");
+  await until("all are subscribed", () => broker.asked.length === 4);
+  const wanted = ["plant", "plant/a/b", "x/door", "shop/till", "$SYS/load"];
+  const removed = ["bench/a", "x/door/lock", "shop", "plants/a"];
+  for (const [i, topic] of [...removed, ...wanted].entries()) broker.publish(topic, "1", i + 1);
+  await until("all are acknowledged", () => broker.acknowledged.length === 9);
+  expect(taken).toEqual(wanted.map((topic) => `${topic} 1`));
+  expect(told).toEqual(removed.map((topic) => `${topic} ignored`));
+});
+
+test.each([
+  [2_000, ["unstable", "stable"]],
+  [60_000, ["stable"]],
+])("connections that end after %d ms are reported as %j", async (lastingMs, reports) => {
+  const { told } = await listen("a");
+  for (let count = 1; count <= 4; count++) {
+    await until("it is subscribed", () => broker.asked.length === count);
+    broker.publish("a", "1", count);
+    await until("it is read", () => broker.acknowledged.length === count);
+    clock.advance(count < 4 ? lastingMs : 60_000);
+    if (count < 4) broker.disconnect();
+  }
+  expect([...new Set(told)]).toEqual(reports);
 });
 
 test("a message that is too large is told and acknowledged, those around it are taken", async () => {

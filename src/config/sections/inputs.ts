@@ -155,8 +155,8 @@ export const mqttInput = defineListSection({
     }),
     topics: texts([], { doc: "Topics to subscribe to. The wildcards + and # are supported." }),
     format: text("influx", {
-      oneOf: ["influx", "json"],
-      doc: "Message format: `influx` (line protocol) or `json`.",
+      oneOf: ["influx", "json", "text"],
+      doc: "Message format: `influx` (line protocol), `json`, or `text` (the payload becomes the string field `value`).",
     }),
     database: text("mqtt", { doc: "Database that the points are assigned to." }),
     "retention-policy": text(),
@@ -165,19 +165,21 @@ export const mqttInput = defineListSection({
       numbers: true,
       doc: "MQTT quality of service. With 1, the broker keeps messages until they are delivered.",
     }),
-    "client-id": text("", { doc: "MQTT client ID. Default: a generated unique ID." }),
+    "client-id": text("", {
+      doc: "MQTT client ID, which must differ between servers. Default: the member's ID and the position of this entry.",
+    }),
     username: text(),
     password: text("", { redacted: true }),
     ...tlsClientFields,
     measurement: text("", {
-      doc: "Measurement for JSON messages. Default: the last part of the topic.",
+      doc: "Measurement for JSON and text messages. Default: the last part of the topic.",
     }),
     tags: texts([], {
       doc: "JSON properties that become tags. All other properties become fields.",
     }),
     "time-key": text("time", { doc: "JSON property that contains the timestamp." }),
     "time-format": timeFormat(),
-    "topic-tag": text("topic", { doc: "Tag that stores the topic of a JSON message." }),
+    "topic-tag": text("topic", { doc: "Tag that stores the topic of a JSON or text message." }),
   },
   conditional: (element) => ({
     format: element.format || "influx",

@@ -37,13 +37,14 @@ export class MqttInput {
   /** `undefined` until the first attempt has ended. */
   #isConnected: boolean | undefined;
   readonly #problems = new InputProblems();
-  readonly #counters = { messages: 0, messages_too_large: 0, connected: 0 };
+  readonly #counters = { messages: 0, messages_ignored: 0, messages_too_large: 0, connected: 0 };
 
   constructor(section: MqttInputConfig, deps: MqttInputDeps) {
     const { url, username, password, topics, qos, database: db } = section;
     const { clock, log, rp, engine } = deps;
     this.#section = section;
     this.#deps = deps;
+    const clientId = section["client-id"] || deps.clientId;
     const format = messageFormat(section);
     const write = messageWriter(engine, format);
     this.#retained = new RetainedMessages({
@@ -67,7 +68,7 @@ export class MqttInput {
         url,
         username,
         password,
-        clientId: section["client-id"] || deps.clientId,
+        clientId,
         tls: {
           ca: section["ssl-ca"],
           cert: section["ssl-cert"],
@@ -81,6 +82,8 @@ export class MqttInput {
       qos: qos === "0" ? 0 : 1,
       take: (topic, value, isRetained) => this.#take(topic, value, isRetained),
       tooLarge: (topic, bytes) => this.#tooLarge(topic, bytes),
+      ignored: (topic) => this.#ignore(topic),
+      unstable: (isUnstable) => this.#reportClient(clientId, isUnstable),
       state: (problem) => this.#reportStatus(problem),
       refused: (topic, problem) => this.#reportTopic(topic, problem),
     });
@@ -119,6 +122,19 @@ export class MqttInput {
     if (this.#counters.messages_too_large++ > 0) return;
     const err = `its size of ${bytes} bytes exceeds the limit of ${MQTT_MESSAGE_BYTES_MAX}`;
     this.#deps.log.warn("message rejected; further rejections are only counted", { topic, err });
+  }
+
+  #ignore(topic: string): void {
+    if (this.#counters.messages_ignored++ > 0) return;
+    const message =
+      "ignored a message that matches none of the topics; further ones are only counted";
+    this.#deps.log.warn(message, { topic });
+  }
+
+  #reportClient(clientId: string, isUnstable: boolean): void {
+    const err = `the broker keeps closing the connection, as it does when another client has the client ID ${clientId}; give each server and each [[mqtt-input]] its own client-id`;
+    this.#problems.set(`MQTT session ${clientId}`, isUnstable ? err : undefined);
+    if (isUnstable) this.#deps.log.warn("the connection is unstable", { err });
   }
 
   #reportTopic(topic: string, err: string | undefined): void {

@@ -193,11 +193,14 @@ function listenerSpecs(sections: Sections, deps: PointInputDeps): readonly Liste
   ];
 }
 
+/** The index counts disabled entries too, so that it can identify an entry. */
 function enabled<S extends { readonly enabled: boolean }>(
   sections: readonly S[],
   listenerOf: (section: S, index: number) => ListenerSpec,
 ): readonly ListenerSpec[] {
-  return sections.filter((section) => section.enabled).map(listenerOf);
+  return sections.flatMap((section, index) =>
+    section.enabled ? [listenerOf(section, index)] : [],
+  );
 }
 
 /** Logs only the first errors, because a sender can repeat bad points forever. */

@@ -3,6 +3,7 @@
 import type { EngineHost, WriteDestination, WriteOutcome } from "#engine/ports.ts";
 import { ChainedCursor } from "#model/line-protocol/chained-cursor.ts";
 import { StructuredPointsCursor } from "#model/line-protocol/structured-points.ts";
+import { textOfBytes } from "../line-server.ts";
 import { openWriteRequest } from "../prometheus/write-request.ts";
 import { type JsonMapping, JsonPoints } from "./json-points.ts";
 
@@ -15,7 +16,7 @@ export interface Message {
 
 export type MessageFormat =
   | { readonly kind: "influx" }
-  | { readonly kind: "json"; readonly mapping: JsonMapping }
+  | { readonly kind: "json" | "text"; readonly mapping: JsonMapping }
   | { readonly kind: "prometheus" };
 
 /** After a partial write, `refused.first` is the index of the first invalid message. */
@@ -39,7 +40,7 @@ export function messageWriter(
       return { ...outcome, refused };
     };
   }
-  const json = format.kind === "json" ? new JsonPoints(format.mapping) : undefined;
+  const json = format.kind === "prometheus" ? undefined : new JsonPoints(format.mapping);
   return (messages, place) =>
     engine.take({
       ...place,
@@ -49,12 +50,19 @@ export function messageWriter(
           messages.map(({ topic, value, timeMs }) => () => {
             if (json === undefined) return openWriteRequest(value, reading);
             const now = { ms: timeMs, ns: 0 };
-            return new StructuredPointsCursor(json.items(value), reading, (item) =>
+            const items = format.kind === "text" ? textItems(value) : json.items(value);
+            return new StructuredPointsCursor(items, reading, (item) =>
               json.point(topic, item, now),
             );
           }),
         ),
     });
+}
+
+/** An empty message only deletes a retained one. */
+function textItems(payload: Uint8Array): readonly string[] {
+  const text = textOfBytes(payload).trim();
+  return text === "" ? [] : [text];
 }
 
 const NEWLINE = 10;

@@ -7,10 +7,10 @@ import { TIME_FORMATS } from "./written-times.ts";
 export function messageFormat(section: KafkaInputConfig | MqttInputConfig): MessageFormat {
   const { format, measurement, tags } = section;
   if (format === "prometheus") return { kind: "prometheus" };
-  if (format !== "json") return { kind: "influx" };
+  if (format !== "json" && format !== "text") return { kind: "influx" };
   const timeFormat = TIME_FORMATS.find((one) => one === section["time-format"]) ?? "auto";
   return {
-    kind: "json",
+    kind: format,
     mapping: {
       measurement,
       tags: new Set(tags),

@@ -8,8 +8,10 @@ import { freePort } from "../../../scripts/lab/lab.ts";
 
 const [CONNECT, PUBLISH, SUBSCRIBE, PING] = [1, 3, 8, 12];
 const REFUSED = 0x80;
+const NOT_AUTHORIZED = 5;
 
 export class MqttBroker {
+  refusesLogin = false;
   readonly refused = new Set<string>();
   /** Topics that end the connection. */
   readonly cutting = new Set<string>();
@@ -43,8 +45,12 @@ export class MqttBroker {
     }
   }
 
-  async close(): Promise<void> {
+  disconnect(): void {
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async close(): Promise<void> {
+    this.disconnect();
     await new Promise((done) => this.#server.close(done));
   }
 
@@ -66,7 +72,8 @@ export class MqttBroker {
   }
 
   #answer(socket: Socket, kind: number, body: Buffer): void {
-    if (kind === CONNECT) socket.write(Buffer.of(0x20, 2, 0, 0));
+    if (kind === CONNECT)
+      socket.write(Buffer.of(0x20, 2, 0, this.refusesLogin ? NOT_AUTHORIZED : 0));
     else if (kind === PING) socket.write(Buffer.of(0xd0, 0));
     else if (kind === SUBSCRIBE) {
       const topic = body.toString("utf8", 4, 4 + body.readUInt16BE(2));
