@@ -154,6 +154,8 @@ export interface QueryStatus {
 export interface ResultSeries {
   readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
+  /** The names of the fields, if the source lists them. */
+  readonly fields?: readonly string[];
   /** Number of points. */
   readonly size: number;
   /** The latest time of any point; `undefined` without points. */

@@ -46,6 +46,10 @@ export class ColumnSeries implements ResultSeries {
     this.tags = tags;
   }
 
+  get fields(): readonly string[] {
+    return this.#chunks[0]?.columns.map(({ name }) => name) ?? [];
+  }
+
   get size(): number {
     return this.#size;
   }

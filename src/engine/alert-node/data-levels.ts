@@ -191,6 +191,15 @@ export class DataLevels {
     return { level, point, missing: fault.reason };
   }
 
+  /** Records why the conditions cannot use a point, without deciding a level. */
+  recordFault(group: Group, point: Point): void {
+    this.#evaluator.levelOf(point, OK);
+    const { fault } = this.#evaluator;
+    if (fault === undefined) return;
+    this.#faults ??= this.#context.faults;
+    this.#faults.set(group, point, fault);
+  }
+
   forget(group: Group): void {
     this.#faults?.clear(group);
   }

@@ -153,6 +153,13 @@ export class LevelEvaluator {
     return this.#coverageOf(shape).touched !== 0;
   }
 
+  /** False if the point lacks all tested fields, and meets no level without them. */
+  concerns(point: Point): boolean {
+    if (this.reads(point) || this.lacking(point) === 0) return true;
+    const levels = this.#filters.slice(START + 1, RESET);
+    return levels.some((filter) => filter !== undefined && holdsAnyway(filter, point));
+  }
+
   levelOf(point: Point, current: Level): Level {
     this.compared.note(point);
     this.#begin();

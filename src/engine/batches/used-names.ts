@@ -12,6 +12,12 @@ export function usedNamesOf(nodes: readonly NodeDefinition[]): ReadonlySet<strin
   return new Set([...names, ...names.map((name) => name.slice(name.indexOf(".") + 1))]);
 }
 
+/** The names that a node's arguments and conditions read. Those in templates do not count. */
+export function testedNamesOf({ args, calls }: NodeDefinition): readonly string[] {
+  const lambdas = calls.flatMap((call) => call.args).filter(({ kind }) => kind === "lambda");
+  return [...args, ...lambdas].flatMap(namesInValue);
+}
+
 function namesInCall({ args, calls }: Pick<PropertyCall, "args" | "calls">): readonly string[] {
   return [...args.flatMap(namesInValue), ...calls.flatMap(namesInCall)];
 }

@@ -11,6 +11,7 @@ import { addDuration, formatTime } from "#lib/time.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
+import { CollidingTables } from "../batches/colliding-tables.ts";
 import { QUERY_TRAITS } from "../batches/query-traits.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { usedNamesOf } from "../batches/used-names.ts";
@@ -50,7 +51,11 @@ export const queryFlux = defineNode<Options>({
   options: readOptions,
 
   start(options, context) {
-    return new BatchRunner(planOf(options, context.services.queries, context.script()), context);
+    const { definition, services } = context;
+    return new BatchRunner(
+      planOf(definition, options, services.queries, context.script()),
+      context,
+    );
   },
 });
 
@@ -76,10 +81,11 @@ export function fluxRecordingPlan(
   script: readonly NodeDefinition[],
 ): BatchPlan & { readonly offset: DurationNs } {
   const options = readOptions(definition);
-  return { ...planOf(options, queries, script), offset: options.offset };
+  return { ...planOf(definition, options, queries, script), offset: options.offset };
 }
 
 function planOf(
+  definition: NodeDefinition,
   options: Options,
   queries: BatchSource,
   script: readonly NodeDefinition[],
@@ -87,6 +93,7 @@ function planOf(
   const { org, orgId, schedule } = options;
   if (org !== "" && orgId !== "") throw new Error("must not set both 'org' and 'orgID' properties");
   const open = queries.flux({ ...options, usedNames: usedNamesOf(script) });
+  const tables = new CollidingTables(definition, script);
   const minusOffset = neg(options.offset);
   return {
     schedule,
@@ -96,7 +103,11 @@ function planOf(
       const now = addDuration(tick.ms, tick.ns, minusOffset);
       return {
         describe: () => ({ query: options.text, now: formatTime(now.ms, now.ns) }),
-        run: (take, signal) => open.run(now, take, signal),
+        async run(take, signal) {
+          tables.beginResult();
+          await open.run(now, (series) => take(tables.separate(series)), signal);
+          tables.endResult();
+        },
         tmax: ({ latest }) => latest ?? tick,
       };
     },
