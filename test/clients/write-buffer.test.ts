@@ -117,9 +117,28 @@ test("of a refused batch only the points at fault are lost, and named", async ()
   expect(told).toEqual(["bad1", "bad34", "bad67"]);
 });
 
-test("what InfluxDB says of a partial write is counted as it says", async () => {
+test.each([
+  [401, ["d: a\n", "d: a\n"], 1],
+  [404, ["d: a\n"], 0],
+])("after status %d, InfluxDB gets %j and stores %d", async (status, sent, written) => {
+  const { buffer, bodies, script, clock } = setup({ buffer: 1 });
+  script.push(new InfluxError("no", status));
+  buffer.add(target, "a");
+  await turns();
+  clock.advance(2_000);
+  await buffer.close();
+  expect([bodies, buffer.counters.points_written]).toEqual([sent, written]);
+});
+
+test.each([
+  [400, "partial write: field type conflict: x dropped=2"],
+  [
+    422,
+    "failure writing points to database: partial write: dropped 2 points outside retention policy of duration 24h0m0s dropped=2 for database: 00aa for retention policy: autogen",
+  ],
+])("a partial write with status %d is counted as InfluxDB says", async (status, message) => {
   const { buffer, script, bodies } = setup({ buffer: 10 });
-  script.push(new InfluxError("partial write: field type conflict: x dropped=2", 400));
+  script.push(new InfluxError(message, status));
   for (let i = 0; i < 10; i++) buffer.add(target, `m v=${i}`);
   await buffer.close();
   expect(bodies.length).toBe(1);

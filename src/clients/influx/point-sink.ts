@@ -13,7 +13,7 @@ import type { Random } from "#lib/random.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { InfluxClient } from "./client.ts";
 import { InfluxError } from "./influx-http.ts";
-import { WriteBuffer, type WriteBufferCounters } from "./write-buffer.ts";
+import { isWriteRetryable, WriteBuffer, type WriteBufferCounters } from "./write-buffer.ts";
 
 export interface InfluxSinkDeps {
   /**
@@ -92,7 +92,7 @@ export class InfluxSink implements PointSink {
     } catch (error) {
       const { log } = this.#deps;
       log.error("failed to create database", { ...wanted, err: errorMessage(error) });
-      if (error instanceof InfluxError && error.retryable) throw error;
+      if (isWriteRetryable(error)) throw error;
     }
     this.#toCreate = undefined;
   }

@@ -3,7 +3,7 @@
  *
  * A batch is written when it has `buffer` points, at every flush interval, and on close. Each
  * target has at most one batch in flight, which preserves order. Retryable failures (no response,
- * 429, 5xx) are retried with backoff, whereas upstream drops a batch on its first failure.
+ * 401, 429, 5xx) are retried with backoff, whereas upstream drops a batch on its first failure.
  *
  * A rejected batch is bisected to find the invalid points, which are logged, dropped and counted.
  * That is safe because writes are idempotent. When the buffer is full, the oldest waiting batch is
@@ -265,8 +265,7 @@ export class WriteBuffer {
     let waitMs = WRITE_RETRY_FIRST_MS;
     for (;;) {
       const error = await this.#attempt(target, body);
-      const isRetryable = error instanceof InfluxError && error.retryable;
-      if (!isRetryable || this.#stop.signal.aborted) return error;
+      if (!isWriteRetryable(error) || this.#stop.signal.aborted) return error;
       await this.#pause(waitMs);
       waitMs = Math.min(waitMs * 1.5, WRITE_RETRY_MAX_MS);
     }
@@ -304,15 +303,22 @@ export class WriteBuffer {
   }
 }
 
+/** A token can be activated again or replaced, so status 401 says nothing about the points. */
+export function isWriteRetryable(error: unknown): boolean {
+  return error instanceof InfluxError && (error.retryable || error.status === 401);
+}
+
 /**
  * Parses the number of dropped points from a partial write error: `partial write: … dropped=3` in
- * 1.x, or `partial write error (2 written): …` in 2.x. Returns `undefined` if the count is missing
- * or 0, which InfluxDB reports for unparsable lines.
+ * 1.x, to which 2.x may append the database, or `partial write error (2 written): …`. Returns
+ * `undefined` if the count is missing or 0, which InfluxDB reports for unparsable lines.
  */
 function droppedOf(error: unknown, points: number): number | undefined {
   const message = errorMessage(error);
   const written = /partial write error \((\d+) written\)/.exec(message)?.[1];
-  const reported = /(?:^|: )partial write: .* dropped=(\d+)$/s.exec(message)?.[1];
+  const reported = /(?:^|: )partial write: .* dropped=(\d+)(?:$| for database: )/s.exec(
+    message,
+  )?.[1];
   const dropped = written === undefined ? Number(reported ?? 0) : points - Number(written);
   return dropped > 0 && dropped <= points ? dropped : undefined;
 }

@@ -180,12 +180,17 @@ function textBytesMax(variables: readonly TrapVariable[]): number {
   return VARIABLES_BYTES_MAX;
 }
 
+/** A template prints a float of a million or more with an exponent, as in `2.5e+06`. */
+function wholeNumberOf(text: string): bigint | undefined {
+  if (/^[+-]?\d{1,20}$/.test(text)) return BigInt(text);
+  const isWhole = /^[+-]?\d+(\.\d+)?(e[+-]?\d+)?$/i.test(text) && Number.isInteger(Number(text));
+  return isWhole ? BigInt(Number(text)) : undefined;
+}
+
 function variableOf(name: string, type: string, text: string): TrapVariable | Refused {
   const oid = parseOid(name);
   if (oid === undefined) return { error: `invalid OID ${JSON.stringify(name)}` };
-  const number = /^[+-]?\d{1,20}$/.test(text.trim())
-    ? BigInt(text.trim().replace("+", ""))
-    : undefined;
+  const number = wholeNumberOf(text.trim());
   const within = (min: bigint, max: bigint): number | undefined =>
     number !== undefined && number >= min && number <= max ? Number(number) : undefined;
   const wrong = {
