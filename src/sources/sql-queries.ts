@@ -1,7 +1,7 @@
 /** Runs the queries of `querySQL` nodes against the `[[sql]]` entries. The drivers load on first use. */
 
 import { withTimeout } from "#clients/http.ts";
-import { SqlError, type SqlRequest } from "#clients/sql/driver.ts";
+import { MissingGrantError, SqlError, type SqlRequest } from "#clients/sql/driver.ts";
 import type { SqlClient } from "#clients/sql/sql-client.ts";
 import { withUpperBound } from "#clients/sql/upper-bound.ts";
 import { tlsOf } from "#clients/tls-of.ts";
@@ -142,7 +142,7 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
     const request = { text, start: clock.now(), stop: clock.now(), isTrial: true };
     const check = async (client: SqlClient, signal: AbortSignal): Promise<string | undefined> => {
       const run = (one: SqlRequest) => client.query(one, NO_COLUMNS, async () => {}, signal);
-      // Errors of the connection or the account say nothing about the query.
+      // Errors of the connection or the login say nothing about the query.
       await run({ ...request, text: PROBE });
       const error = await run(request).then(
         () => undefined,
@@ -152,7 +152,7 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
     };
     return withNewClient(entry, clock, (client) =>
       withTimeout(clock, SQL_TRIAL_MS, undefined, (signal) => check(client, signal)),
-    ).catch(() => undefined);
+    ).catch((error: unknown) => (error instanceof MissingGrantError ? error.message : undefined));
   }
 
   /**

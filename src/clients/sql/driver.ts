@@ -68,6 +68,9 @@ export class SqlError extends Error implements Retryable {
   }
 }
 
+/** The account may log in, but has no privilege in the database. */
+export class MissingGrantError extends SqlError {}
+
 export function databaseOf({ url }: SqlAccess): string {
   return decodeURIComponent(url.pathname.split("/").findLast(Boolean) ?? "");
 }

@@ -8,11 +8,20 @@ import { errorMessage } from "#lib/errors.ts";
 import { withoutBrackets } from "#lib/host-port.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { SQL_IDLE_SECONDS } from "../limits.ts";
-import { databaseOf, type SqlAccess, type SqlDriver, SqlError } from "./driver.ts";
+import {
+  databaseOf,
+  MissingGrantError,
+  type SqlAccess,
+  type SqlDriver,
+  SqlError,
+} from "./driver.ts";
 import { mysql } from "./mysql.ts";
 import { postgres } from "./postgres.ts";
 
 const KINDS = { postgres, mysql } as const;
+
+/** MySQL and MariaDB refuse the connection of an account without a grant in its database. */
+const DATABASE_ACCESS_DENIED = 1044;
 
 /** Replaces the messages that do not say what to do, by the error's code or number. */
 const ADVICE: Readonly<Record<string, string>> = {
@@ -96,6 +105,7 @@ export function pooledDriver(adapter: keyof typeof KINDS, access: SqlAccess): Sq
 
 function sqlErrorOf(error: unknown): SqlError {
   const { code, errno }: { readonly code?: unknown; readonly errno?: unknown } = Object(error);
+  if (errno === DATABASE_ACCESS_DENIED) return new MissingGrantError(errorMessage(error));
   // PostgreSQL's class 57P is a server that stops or starts.
   const isUnreachable = /CONNECTION|^ECONN/.test(String(code)) || String(errno).startsWith("57P");
   const advice = ADVICE[String(code)] ?? ADVICE[String(errno)];

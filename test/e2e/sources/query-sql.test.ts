@@ -89,6 +89,7 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
         section("small", 'rows-max = 2\nbytes-max = 1000\ntimeout = "2s"\nconnections = 1'),
         section("plain", 'password = "plain"', "plain"),
         section("owner", "", dialect.admin),
+        section("ungranted", `password = "${PASSWORD}"`, "newcomer"),
         section("secure", `tls = true\nssl-ca = "${authority.path("ca.pem")}"`),
         section("untrusted", "tls = true"),
       ];
@@ -147,8 +148,8 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
       expect((await call(daemon, "config/sql/app")).options).toMatchObject({ password: true });
     });
 
-    const advisoriesOn = async (query, more = "") => {
-      const body = { id: "tried", script: script(query, more), status: "enabled" };
+    const advisoriesOn = async (query, more = "", database = "app") => {
+      const body = { id: "tried", script: script(query, more, database), status: "enabled" };
       const definitions = [{ kind: "task", path: "tried.tick", body }];
       const { advisories = [] } = await call(daemon, "definitions/plan?check=true", {
         definitions,
@@ -174,6 +175,13 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
       const whileDown = await advisoriesOn("SELECT nmae FROM jobs");
       await start();
       expect(whileDown).toEqual([]);
+    });
+
+    test("an account without any grant gets an advisory, and one that cannot log in gets none", async () => {
+      const advisories = () => advisoriesOn("SELECT name FROM jobs", "", "ungranted");
+      expect(await advisories()).toEqual([]);
+      await server.admin(dialect.grants.split(";")[0].replace("kapacitor", "newcomer"));
+      expect(await advisories()).toEqual([expect.stringMatching(/rejects the query: .*denied/)]);
     });
 
     test("an alert on a low sum that is NULL without rows gets an advisory", async () => {
