@@ -5,6 +5,7 @@ import type { Commit } from "#clients/kafka/consumer.ts";
 import type { KafkaBatch } from "#clients/kafka/records.ts";
 import { Partition } from "#engine/kafka/partition.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
+import { UnsafeWriteError } from "#engine/runtime/unsafe-write-error.ts";
 import { PartitionReader } from "#ingest/kafka/partition-reader.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo, silentLog } from "#lib/log.ts";
@@ -115,11 +116,32 @@ describe("a partition", () => {
     expect(world.reader.progress()).toEqual([{ ...place, lag: 58, behindMs: 0, heldMs: 2_000 }]);
   });
 
-  test("is not committed when an alert could not be written to disk", async () => {
+  test("is read while the disk is full, and committed only when its alerts are stored", async () => {
     const world = new World();
     await world.begin(40);
-    world.outcome = () => Promise.reject(new Error("disk is full"));
-    expect(world.reader.take(batch(40, ["a v=1"]))).rejects.toThrow("disk is full");
+    const { partitions } = world.options.engine;
+    const [full, written] = [new Error("disk is full"), { kind: "written", points: 1 }];
+    partitions.settled = () => Promise.reject(full);
+    world.outcome = async (body) => {
+      if (body.startsWith("alerting")) throw new UnsafeWriteError(written, full);
+      return written;
+    };
+    for (const [i, name] of ["alerting", "alerting", "quiet"].entries()) {
+      await world.reader.take(batch(40 + i, [`${name} v=${i}`]));
+      await world.second();
+    }
+    const writes = ["write alerting v=0", "write alerting v=1", "write quiet v=2"];
+    expect(world.events).toEqual(writes);
+    partitions.settled = async () => {};
+    await world.second();
+    expect(world.events).toEqual([...writes, "commit 43"]);
+  });
+
+  test("is not committed when a write fails", async () => {
+    const world = new World();
+    await world.begin(40);
+    world.outcome = () => Promise.reject(new Error("no lease"));
+    expect(world.reader.take(batch(40, ["a v=1"]))).rejects.toThrow("no lease");
     await world.second();
     expect(world.events).toEqual(["write a v=1"]);
     expect(world.reader.position(place)).toBe(40);

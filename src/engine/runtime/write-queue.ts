@@ -41,6 +41,7 @@ import { RunLength } from "./batch-size.ts";
 import { JoinedWrites } from "./joined-writes.ts";
 import { RetriedWrites } from "./retried-writes.ts";
 import type { TaskMaster } from "./task-master.ts";
+import { UnsafeWriteError } from "./unsafe-write-error.ts";
 import { type QueuedWrite, type WriteLane, WriteLanes } from "./write-lanes.ts";
 
 /** The defaults are in limits.ts. */
@@ -518,9 +519,7 @@ export class WriteQueue {
       },
       (cause: unknown) => {
         this.#retriedWrites.add(job.sent);
-        const what =
-          "the alerts of these points are sent, but not safe yet; write the points again";
-        job.fail(new Error(`${what}: ${errorMessage(cause)}`, { cause }));
+        job.fail(new UnsafeWriteError(outcome, cause));
       },
     );
   }

@@ -13,11 +13,11 @@ import type { TopicPartition } from "#clients/kafka/sticky-assigner.ts";
 import type { Partition } from "#engine/kafka/partition.ts";
 import type { Checkpoint, Checkpoints, PartitionCheckpoints } from "#engine/kafka/ports.ts";
 import type { PartitionedEngine, WriteDestination } from "#engine/ports.ts";
-import type { Clock } from "#lib/clock.ts";
+import { type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { KeyedLock } from "#lib/keyed-lock.ts";
 import type { Log } from "#lib/log.ts";
-import { KAFKA_CHECKPOINT_AGE_MS, KAFKA_END_OFFSETS_MAX } from "../limits.ts";
+import { KAFKA_CHECKPOINT_AGE_MS, KAFKA_COMMIT_MS, KAFKA_END_OFFSETS_MAX } from "../limits.ts";
 import { Checkpointer } from "./checkpointer.ts";
 import { RewindMarks } from "./rewind-marks.ts";
 
@@ -71,6 +71,8 @@ export class OwnedPartition implements TopicPartition {
   #pending: Pending | undefined;
   /** True while the tasks have exactly the records before `next`. */
   #isConsistent = false;
+  /** The number of writes whose alerts are not known to be stored. */
+  #unsafeWrites = 0;
   /** The end offsets that have not been reached yet, with the times at which they were current. */
   readonly #ends: { readonly end: number; readonly askedMs: number }[] = [];
 
@@ -158,6 +160,29 @@ export class OwnedPartition implements TopicPartition {
       this.lastMs = last.timeMs;
     });
     await this.advance(this.next);
+  }
+
+  /** False while `next` must not be committed, because a crash would lose alerts before it. */
+  get isSafe(): boolean {
+    return this.#unsafeWrites === 0;
+  }
+
+  /** Call it when the alerts of a write could not be stored. The first call waits until they are. */
+  async awaitStorage(cause: unknown): Promise<void> {
+    if (this.#unsafeWrites++ > 0) return;
+    const { clock, engine } = this.#deps;
+    const message =
+      "failed to store alerts; the partition is read, but its offset is not committed";
+    this.#log.error(message, { err: errorMessage(cause) });
+    while (!this.isSafe && !this.isLost) {
+      const writes = this.#unsafeWrites;
+      try {
+        await engine.partitions.settled();
+        if (this.#unsafeWrites === writes) this.#unsafeWrites = 0;
+      } catch {
+        await sleep(clock, KAFKA_COMMIT_MS);
+      }
+    }
   }
 
   /** Records that there is nothing to process before this offset. */

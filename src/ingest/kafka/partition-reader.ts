@@ -2,7 +2,8 @@
  * Feeds points from this member's Kafka partitions into the engine.
  *
  * An offset is committed only after its points are processed and their alerts are durable. While
- * the engine is overloaded, no more records are fetched.
+ * they cannot be stored, reading goes on without commits. While the engine is overloaded, no more
+ * records are fetched.
  *
  * Each commit's metadata holds a rewind offset: the start of the data that tasks still have in
  * their windows. `owned-partition.ts` describes how a takeover uses it. Alerts from points after the
@@ -13,7 +14,8 @@ import type { Commit } from "#clients/kafka/consumer.ts";
 import type { AssignedPartition } from "#clients/kafka/offsets.ts";
 import type { KafkaBatch, KafkaRecord } from "#clients/kafka/records.ts";
 import { keyOf, type TopicPartition } from "#clients/kafka/sticky-assigner.ts";
-import type { WriteDestination } from "#engine/ports.ts";
+import type { WriteDestination, WriteOutcome } from "#engine/ports.ts";
+import { UnsafeWriteError } from "#engine/runtime/unsafe-write-error.ts";
 import { type Cancel, sleep } from "#lib/clock.ts";
 import {
   KAFKA_COMMIT_MS,
@@ -167,7 +169,7 @@ export class PartitionReader {
     });
   }
 
-  /** Processes a batch. Rejects if its alerts cannot be persisted or the group rebalances. */
+  /** Processes a batch. Rejects if the group rebalances. */
   async take(batch: KafkaBatch): Promise<void> {
     const held = this.#partitions.get(keyOf(batch));
     if (held === undefined) return;
@@ -178,7 +180,7 @@ export class PartitionReader {
       await this.#awaitLease(held, batch);
       const run = firstRun(records, held.border);
       records = records.slice(run.length);
-      await held.process(run, (destination) => this.#write(run, batch, destination));
+      await held.process(run, (destination) => this.#write(run, batch, destination, held));
       if (held.isLost) return;
       this.counters.messages += run.length;
       this.#commitSoon();
@@ -201,7 +203,8 @@ export class PartitionReader {
     this.#cancelCommit?.();
     this.#cancelCommit = undefined;
     const due = [...this.#partitions.values()].filter(
-      ({ next, committed, repeatedTo }) => next !== committed && next >= repeatedTo,
+      ({ next, committed, repeatedTo, isSafe }) =>
+        next !== committed && next >= repeatedTo && isSafe,
     );
     const { db, rp, engine } = this.#options;
     const memoryMs = due.length === 0 ? 0 : engine.memoryMs({ db, rp });
@@ -228,11 +231,18 @@ export class PartitionReader {
     run: readonly KafkaRecord[],
     batch: KafkaBatch,
     destination: WriteDestination,
+    held: OwnedPartition,
   ): Promise<void> {
     const { topic } = batch;
     const messages = run.map(({ value, timeMs }) => ({ topic, value, timeMs }));
     for (;;) {
-      const outcome = await this.#writeMessages(messages, destination);
+      const outcome = await this.#writeMessages(messages, destination).catch(
+        (error: unknown): WriteOutcome => {
+          if (!(error instanceof UnsafeWriteError)) throw error;
+          void held.awaitStorage(error.cause).then(() => this.#commitSoon());
+          return error.outcome;
+        },
+      );
       if (outcome.kind === "written") {
         this.counters.points_tx += outcome.points;
         const { refused } = outcome;
