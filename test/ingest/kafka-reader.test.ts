@@ -73,6 +73,7 @@ class World {
         open: (dbrp, source) => new Partition(1, dbrp, source, this.clock),
         save: async () => ({}),
         settled: async () => {},
+        endReplay: async () => {},
         forget: () => this.events.push("forget"),
       },
       memoryMs: () => 2_000,

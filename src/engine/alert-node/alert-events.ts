@@ -40,6 +40,7 @@ import type { AlertTopics } from "./alert-topics.ts";
 import { isOfGroup } from "./group-finder.ts";
 import type { TagReader } from "./inhibitors.ts";
 import { sharedFields, sharedTags } from "./shared-parts.ts";
+import { getsOnlyChanges } from "./stateful-ancestors.ts";
 import { withTeamLabel } from "./team-alerts.ts";
 
 /** The data for an event, besides the group's state. */
@@ -92,8 +93,18 @@ const NO_TYPES: Readonly<Record<string, FieldType>> = {};
 /** The work of publishing an event. See `lib/work-meter.ts`. */
 const EVENT_STEPS = 200;
 
+/** An event that a replay of Kafka's records has raised without sending it. */
+export interface ReplayedEvent {
+  readonly id: string;
+  readonly level: Level;
+  readonly time: Time;
+  send(): void;
+}
+
 export class AlertEvents {
   readonly rule: RuleAlerts | undefined;
+  /** The last event of each group. Set only behind `changeDetect`, which lets no repeat through. */
+  readonly replayed: Map<AlertGroup, ReplayedEvent> | undefined;
   readonly #options: AlertOptions;
   readonly #context: NodeContext;
   readonly #topics: AlertTopics;
@@ -118,6 +129,7 @@ export class AlertEvents {
     this.#context = context;
     this.#topics = topics;
     this.rule = RuleAlerts.of(context);
+    this.replayed = context.kafka && getsOnlyChanges(context.definition) ? new Map() : undefined;
     this.#isDeadman = isDeadman(context.definition);
     this.#sharesState = [...options.levels, ...options.resets, options.startWhen].some(
       (condition) => condition !== undefined && compileLambda(condition).isStateful,
@@ -436,7 +448,15 @@ export class AlertEvents {
         else this.#topics.publish(placed, migration);
       });
       // A replay sends nothing, but the previous owner may not have sent this event either.
-      if (this.#context.kafka?.isRepeated) this.compareWithTopic(known, id);
+      if (this.#context.kafka?.isRepeated) {
+        this.compareWithTopic(known, id);
+        this.replayed?.set(known, {
+          id,
+          level,
+          time,
+          send: () => this.#topics.publish(placed, migration),
+        });
+      }
     }
     return message;
   }

@@ -97,6 +97,22 @@ export class ClusterLevel implements ReplicatedAlerts {
     }
   }
 
+  endReplay(part: number): void {
+    const { context, events, groups, topics } = this.#deps;
+    for (const [known, { id, level, send, time }] of events.replayed ?? []) {
+      const isCurrent = groups.get(known.group) === known;
+      if (isCurrent && known.group.part !== part) continue;
+      events.replayed?.delete(known);
+      if (!isCurrent || !known.isTakenOver || context.kafka?.isShared(known.group)) continue;
+      const state = topics.followedState(id);
+      const isNewer = state === undefined || isLater(time, dataTimeOf(state));
+      if (level !== known.level || level === (state?.level ?? OK) || !isNewer) continue;
+      known.isTakenOver = false;
+      known.outdatedId = undefined;
+      send();
+    }
+  }
+
   /**
    * True if a query was due before the cluster's level arrived. Timestamps do not show that, because
    * an event can have the time of its batch's first point.

@@ -138,6 +138,11 @@ export function ancestorsOf(node: NodeDefinition): NodeDefinition[] {
   return [...above].sort((a, b) => a.id - b.id);
 }
 
+/** True if a node above drops the points that equal the last one. */
+export function getsOnlyChanges(node: NodeDefinition): boolean {
+  return ancestorsOf(node).some(({ type }) => type.traits.drops === "repeats");
+}
+
 /** Returns the field that a `stateDuration` or `stateCount` adds to a stream. */
 export function trackedFieldOf(node: NodeDefinition): string | undefined {
   return memoryOf(node)?.field;

@@ -109,6 +109,15 @@ export class PartitionHost {
     });
   }
 
+  /** Call it once `isReplaying` is false. No record may be written until the promise resolves. */
+  endReplay(partition: Partition): Promise<void> {
+    return this.#eachTask(partition, this.taskIds(partition), ({ pipeline }) =>
+      this.#kafka.within(partition.id, () => {
+        for (const { alerts } of pipeline.nodes) alerts?.endReplay(partition.id);
+      }),
+    );
+  }
+
   /** The running stream tasks that read the partition's database. */
   taskIds(partition: Partition): readonly string[] {
     return [...this.#master.tasks()].flatMap((task) => (reads(task, partition) ? task.id : []));

@@ -69,6 +69,8 @@ export interface ReplicatedAlerts {
   view(key: AlertKey): AlertView | undefined;
   /** Tells the node about a state that may come from another member. */
   stateChanged(key: AlertKey, state: EventState): void;
+  /** Sends the changes that the replay of a partition has found, and that no point will repeat. */
+  endReplay(part: number): void;
   /** Tells the node which groups lack the points of a period, so that this resolves no alert. */
   recordGaps(gapOf: (group: Group) => Period | undefined): void;
 }

@@ -194,6 +194,7 @@ export class OwnedPartition implements TopicPartition {
     if (this.isLost || this.#pending !== undefined) return;
     if (this.state.isReplaying && this.next >= this.repeatedTo) {
       this.state.isReplaying = false;
+      await this.#exclusively(() => this.#deps.engine.partitions.endReplay(this.state));
       this.#checkpointer.saveSoon();
     }
     this.#reportRead();

@@ -235,6 +235,27 @@ describe("a change just before a kill", () => {
   });
 });
 
+describe("a rule with changeDetect", () => {
+  const CHANGED = `${STREAM}|changeDetect('v')${HIGH}`;
+  const faults = [fault("kill", 0, 100, 5)];
+
+  test("that begins with a replay sends the changes that are still true", () => {
+    const valueAt = (host, second) => (second < 80 || (host === "b" && second > 90) ? 0 : 2);
+    // The edit takes effect when the server starts again.
+    const edits = [{ atMs: 99_900, id: "changed", script: CHANGED }];
+    const idle = `${STREAM}|alert().crit(lambda: "v" > 5)`;
+    const plan = planOf({ changed: idle }, { members: 1, faults, valueAt, edits });
+    const play = played({ ...plan, kafka: { partitions: 3, snapshotSeconds: 600 } });
+    expect(sent(play, "changed")).toEqual({ a: ["CRITICAL 80"], c: ["CRITICAL 80"] });
+  });
+
+  test("repeats no change that the previous owner has sent", () => {
+    const valueAt = (_host, second) => (second < 80 ? 0 : 2);
+    const play = played(planOf({ changed: CHANGED }, { members: 2, faults, valueAt }));
+    expect(sent(play, "changed")).toEqual(forAll("CRITICAL 80"));
+  });
+});
+
 test("a batch task on a database that Kafka feeds keeps its .for() through a restart", () => {
   const rule = `batch|queryProm('v > 0').every(2s).align().label('alertname', 'High')
     |alert().crit(lambda: TRUE).for(40s)`;
