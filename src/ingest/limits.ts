@@ -108,7 +108,7 @@ export const KAFKA_END_OFFSETS_MAX = 1_000;
 /** Maximum rewind marks per Kafka partition. Beyond it, every other mark is dropped. */
 export const KAFKA_MARKS_MAX = 10_000;
 
-/** A Kafka partition without a committed offset counts as new while no record is older than this. */
+/** A Kafka topic without committed offsets counts as new while no record is older than this. */
 export const KAFKA_NEW_PARTITION_MS = 5 * 60_000;
 
 /**

@@ -32,7 +32,16 @@ function batch(from: number, texts: readonly string[]): KafkaBatch {
 function range(start: number, end: number, firstMs = 0) {
   const offsetAt = async (ms) =>
     Math.min(end, start + Math.max(0, Math.ceil((ms - firstMs) / 1_000)));
-  return { ...place, committed: undefined, note: "", start, end, offsetAt };
+  return {
+    ...place,
+    committed: undefined,
+    note: "",
+    topicNotes: [],
+    partitionCount: 4,
+    start,
+    end,
+    offsetAt,
+  };
 }
 
 /** A member that has no checkpoints. The simulator covers those. */
@@ -40,9 +49,15 @@ const withoutCheckpoints = {
   group: "g",
   checkpointMs: 0,
   checkpoints: {
-    open: () => ({ find: async () => undefined, save: async () => {}, close() {} }),
+    open: () => ({
+      find: async () => undefined,
+      newest: async () => undefined,
+      save: async () => {},
+      close() {},
+    }),
   },
   hasLease: () => true,
+  isUpgraded: () => true,
   pollEndOffsets() {},
 };
 
@@ -97,7 +112,8 @@ class World {
   }
 
   begin(committed?: number, note = ""): Promise<number> {
-    return this.reader.begin({ ...range(10, 100), committed, note });
+    const topicNotes = committed === undefined ? [] : [note];
+    return this.reader.begin({ ...range(10, 100), committed, note, topicNotes });
   }
 }
 
@@ -199,6 +215,47 @@ describe("a partition", () => {
     expect(await reader.begin(range(0, 8, openedMs + 1_000))).toBe(0);
     clock.advance(3_600_000);
     expect(await reader.begin(range(0, 8, openedMs + 1_000))).toBe(8);
+  });
+
+  test.each([
+    ["was added after the group first read the topic", ['{"from":5,"partitions":3}'], 0],
+    ["was added to a topic that the previous release has read", ['{"from":5}'], 0],
+    ["is as old as one that another member has just begun", ['{"from":5,"partitions":4}'], 8],
+    ["belongs to a topic that the group has never read", [], 8],
+  ])(
+    "with begin = newest that %s is read from the right offset",
+    async (_name, topicNotes, next) => {
+      const reader = new PartitionReader({ ...new World().options, begin: "newest" });
+      expect(await reader.begin({ ...range(0, 8), topicNotes })).toBe(next);
+    },
+  );
+
+  test.each([
+    [true, '{"from":10,"partitions":4}'],
+    [false, '{"from":10}'],
+  ])("has the number of partitions in its commits if isUpgraded is %p", async (upgraded, note) => {
+    const world = new World();
+    const reader = new PartitionReader({ ...world.options, isUpgraded: () => upgraded });
+    await reader.begin(range(10, 100));
+    await world.second();
+    expect(world.note).toBe(note);
+  });
+
+  test.each([
+    ["a recreated topic is reported and read whole", { offset: 5, savedMs: 1_000 }, 0, 1],
+    ["a recreated, shorter topic too", { offset: 50, savedMs: 9_000 }, 0, 1],
+    ["a deleted group begins at the end", { offset: 5, savedMs: 9_000 }, 8, 0],
+  ])("without commits but with a checkpoint, %s", async (_name, head, next, reports) => {
+    const told = [];
+    const own = { ...withoutCheckpoints.checkpoints.open(), newest: async () => head };
+    const reader = new PartitionReader({
+      ...new World().options,
+      begin: "newest",
+      checkpoints: { open: () => own },
+      log: logTo(({ message }) => told.push(message)),
+    });
+    expect(await reader.begin(range(0, 8, 4_000))).toBe(next);
+    expect(told.filter((message) => message.includes("recreated"))).toHaveLength(reports);
   });
 
   test("counts the records that retention deleted before they were read, but not before a replay", async () => {

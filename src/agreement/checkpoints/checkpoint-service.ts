@@ -106,6 +106,12 @@ export class CheckpointService implements Checkpoints {
         await this.#refreshing;
         return checkpoint;
       },
+      newest: async () => {
+        await previous?.closed.promise;
+        const { offers } = await this.#peers.find(key);
+        const heads = [this.#stored.head(key) ?? [], offers.map(({ head }) => head)].flat();
+        return heads.sort(compareHeads)[0];
+      },
       save: (checkpoint) => this.#save(own, checkpoint),
       copyToPeer: () => this.#copy(key),
       close: () => {

@@ -11,6 +11,9 @@ export interface AssignedPartition extends TopicPartition {
   readonly committed: number | undefined;
   /** The metadata of that commit, or an empty string. */
   readonly note: string;
+  /** The metadata of the group's commits on all partitions of the topic. */
+  readonly topicNotes: readonly string[];
+  readonly partitionCount: number;
   /** The offset of the first available record, and the offset after the last one. */
   readonly start: number;
   readonly end: number;
@@ -26,15 +29,19 @@ export async function fetchOffsets(
   partitions: readonly number[],
 ): Promise<readonly AssignedPartition[]> {
   const coordinator = await cluster.findGroupCoordinator({ groupId });
-  const requested = partitions.map((partition) => ({ partition, offset: "-1" }));
-  const [metadata, committed, starts, ends] = await Promise.all([
-    (cluster as unknown as WithMetadata).metadata({ topics: [topic] }),
+  const metadata = await (cluster as unknown as WithMetadata).metadata({ topics: [topic] });
+  const known = metadata.topicMetadata[0]?.partitionMetadata.length ?? 0;
+  // The broker that responds may not have learned of a new partition yet.
+  const length = Math.max(known, ...partitions.map((partition) => partition + 1));
+  const requested = Array.from({ length }, (_, partition) => ({ partition, offset: "-1" }));
+  const [committed, starts, ends] = await Promise.all([
     coordinator.offsetFetch({ groupId, topics: [{ topic, partitions: requested }] }),
     fetchBoundaryOffsets(cluster, topic, partitions, true),
     fetchBoundaryOffsets(cluster, topic, partitions, false),
   ]);
   // The types of kafkajs omit the `metadata` field.
   const result = (committed.responses[0]?.partitions ?? []) as readonly Committed[];
+  const topicNotes = result.flatMap((one) => (Number(one.offset) < 0 ? [] : (one.metadata ?? "")));
   return partitions.map((partition) => {
     const own = result.find((one) => one.partition === partition);
     const offset = Number(own?.offset ?? -1);
@@ -45,6 +52,8 @@ export async function fetchOffsets(
       clusterId: metadata.clusterId ?? "",
       committed: offset < 0 ? undefined : offset,
       note: own?.metadata ?? "",
+      topicNotes,
+      partitionCount: length,
       start: starts.get(partition) ?? 0,
       end,
       offsetAt: async (fromTimestamp) => {
@@ -59,7 +68,10 @@ export async function fetchOffsets(
 
 /** The types of kafkajs omit the argument and the `clusterId` field. */
 interface WithMetadata {
-  metadata(request: { topics: readonly string[] }): Promise<{ clusterId?: string | null }>;
+  metadata(request: { topics: readonly string[] }): Promise<{
+    readonly clusterId?: string | null;
+    readonly topicMetadata: readonly { readonly partitionMetadata: readonly unknown[] }[];
+  }>;
 }
 
 interface Committed {

@@ -226,7 +226,7 @@ export const kafkaInput = defineListSection({
     }),
     begin: text("newest", {
       oneOf: ["newest", "oldest"],
-      doc: "Offset at which a new consumer group starts: newest or oldest.",
+      doc: "Where to start in a topic that the group has never read: newest or oldest. Partitions that are added later are read from their start.",
     }),
     timeout: duration(0, { doc: "Timeout for connections and requests. Default: 10s." }),
     "session-timeout": duration(10 * SECOND, {

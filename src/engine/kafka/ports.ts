@@ -46,6 +46,8 @@ export interface PartitionCheckpoints {
    * no checkpoint is wanted. Never rejects.
    */
   find(isUsable: CheckpointTest | undefined): Promise<Checkpoint | undefined>;
+  /** Describes the newest checkpoint on the members that respond. Never rejects. */
+  newest(): Promise<Pick<Checkpoint, "offset" | "savedMs"> | undefined>;
   /** Replaces this member's checkpoint. Rejects if it cannot be stored. */
   save(checkpoint: Checkpoint): Promise<void>;
   /** Copies the stored checkpoint to another member. Never rejects. */

@@ -61,6 +61,8 @@ export class OwnedPartition implements TopicPartition {
   end: number;
   /** Timestamp of the last processed record in Unix ms. Initially the time of assignment. */
   lastMs: number;
+  /** See `CommitNote.partitions`. */
+  firstPartitions = 0;
   isLost = false;
   readonly #deps: OwnedPartitionDeps;
   readonly #log: Log;
@@ -110,6 +112,16 @@ export class OwnedPartition implements TopicPartition {
   }
 
   readonly hasLease = (): boolean => !this.isLost && this.#deps.hasLease();
+
+  /**
+   * Kafka deletes a topic's commits with it, so only a checkpoint shows that it was read before. If
+   * the group was deleted instead, the partition still has the records from before the checkpoint.
+   */
+  async isRecreated({ start, end, offsetAt }: AssignedPartition): Promise<boolean> {
+    const last = await this.#checkpoints.newest();
+    if (last === undefined || last.offset === 0) return false;
+    return last.offset > end || (start === 0 && (await offsetAt(last.savedMs)) === 0);
+  }
 
   /** Sets `next` to where reading begins. Without `rereadFrom`, nobody has read the partition. */
   async takeOver(start: number, rereadFrom: number | undefined): Promise<void> {

@@ -28,13 +28,16 @@ import {
   type MessageWriter,
   messageWriter,
 } from "../messages/message-chunks.ts";
+import { decodeNote, encodeNote } from "./commit-note.ts";
 import { OwnedPartition, type OwnedPartitionDeps } from "./owned-partition.ts";
 
 export interface PartitionReaderOptions
   extends Omit<OwnedPartitionDeps, "commitAll" | "partitionCount"> {
   readonly format: MessageFormat;
-  /** Where to start if the group has no committed offset. */
+  /** Where to start in a topic that the group has never read. */
   readonly begin: "oldest" | "newest";
+  /** The previous release cannot read a note that has the number of partitions. */
+  readonly isUpgraded: () => boolean;
   readonly commit: (commits: readonly Commit[]) => Promise<void>;
 }
 
@@ -73,7 +76,9 @@ export class PartitionReader {
     this.lost(assigned);
     // A committed offset beyond the end means that the topic was recreated, so read it from the
     // start.
-    const goOn = committed !== undefined && committed > end ? start : committed;
+    const isRecreated = committed !== undefined && committed > end;
+    const goOn = isRecreated ? start : committed;
+    if (isRecreated) this.#reportRecreated(assigned);
     if (goOn !== undefined) this.#reportMissed(assigned, goOn);
     const repeatedTo = Math.max(start, goOn ?? end);
     const held = new OwnedPartition(assigned, repeatedTo, {
@@ -82,10 +87,11 @@ export class PartitionReader {
       partitionCount: () => this.#partitions.size,
     });
     this.#partitions.set(keyOf(assigned), held);
-    if (committed === undefined && (await this.#readsWhole(assigned)))
+    held.firstPartitions = firstPartitionsOf(assigned);
+    if (committed === undefined && (await this.#readsWhole(assigned, held)))
       held.committed = held.next = held.repeatedTo = start;
-    const rereadFrom = Math.min(repeatedTo, Math.max(start, decodeMetadata(note) ?? repeatedTo));
-    await held.takeOver(start, committed === undefined || committed > end ? undefined : rereadFrom);
+    const rereadFrom = Math.min(repeatedTo, Math.max(start, decodeNote(note)?.from ?? repeatedTo));
+    await held.takeOver(start, committed === undefined || isRecreated ? undefined : rereadFrom);
     // Commit the start soon, so that a member that takes over starts there too.
     if (committed === undefined) held.committed = -1;
     this.#commitSoon();
@@ -93,12 +99,18 @@ export class PartitionReader {
   }
 
   /**
-   * `newest` skips the records from before the member began to consume. A partition or topic that
-   * was created later has none, and its first records arrive before the group notices it.
+   * `newest` skips only the records from before the group first read the topic. A topic that was
+   * created after the member began to consume has none, although the group notices it late.
    */
-  async #readsWhole({ start, end, offsetAt }: AssignedPartition): Promise<boolean> {
-    const { begin, clock } = this.#options;
+  async #readsWhole(assigned: AssignedPartition, held: OwnedPartition): Promise<boolean> {
+    const { start, end, offsetAt, partition } = assigned;
+    const { begin, clock, isUpgraded } = this.#options;
+    if (await held.isRecreated(assigned)) {
+      this.#reportRecreated(assigned);
+      return true;
+    }
     if (begin === "oldest" || start === end) return true;
+    if (partition >= held.firstPartitions && isUpgraded()) return true;
     const sinceMs = Math.max(this.#openedMs, clock.now().ms - KAFKA_NEW_PARTITION_MS);
     return Number.isFinite(sinceMs) && (await offsetAt(sinceMs)) === start;
   }
@@ -109,6 +121,7 @@ export class PartitionReader {
     if (held === undefined) return this.begin(range);
     if (held.next > range.end) {
       // The topic was recreated or truncated, so offsets do not show what has been read.
+      this.#reportRecreated(range);
       held.restartAt(await range.offsetAt(held.lastMs));
     } else {
       this.#reportMissed(range, Math.max(held.next, held.repeatedTo));
@@ -117,6 +130,11 @@ export class PartitionReader {
     held.end = range.end;
     this.#commitSoon();
     return held.next;
+  }
+
+  #reportRecreated({ topic, partition }: TopicPartition): void {
+    const message = "the Kafka topic was recreated or truncated; its unread records are lost";
+    this.#options.log.warn(message, { topic, partition });
   }
 
   #reportMissed({ topic, partition, start }: AssignedPartition, unread: number): void {
@@ -206,13 +224,16 @@ export class PartitionReader {
       ({ next, committed, repeatedTo, isSafe }) =>
         next !== committed && next >= repeatedTo && isSafe,
     );
-    const { db, rp, engine } = this.#options;
+    const { db, rp, engine, isUpgraded } = this.#options;
     const memoryMs = due.length === 0 ? 0 : engine.memoryMs({ db, rp });
-    const commits = due.map(({ topic, partition, next, lastMs, marks }) => ({
+    const commits = due.map(({ topic, partition, next, lastMs, marks, firstPartitions }) => ({
       topic,
       partition,
       offset: next,
-      note: encodeMetadata(marks.at(lastMs - memoryMs) ?? next),
+      note: encodeNote({
+        from: marks.at(lastMs - memoryMs) ?? next,
+        partitions: isUpgraded() ? firstPartitions : 0,
+      }),
     }));
     if (commits.length === 0) return;
     await this.#options.commit(commits);
@@ -272,12 +293,9 @@ export class PartitionReader {
   }
 }
 
-/** Encodes the rewind offset as commit metadata. */
-const encodeMetadata = (offset: number): string => JSON.stringify({ from: offset });
-
-function decodeMetadata(note: string): number | undefined {
-  const [, from] = /^\{"from":(\d{1,15})\}$/.exec(note) ?? [];
-  return from === undefined ? undefined : Number(from);
+/** See `CommitNote.partitions`. */
+function firstPartitionsOf({ partitionCount, topicNotes }: AssignedPartition): number {
+  return Math.min(partitionCount, ...topicNotes.map((note) => decodeNote(note)?.partitions ?? 0));
 }
 
 /** Returns the first records, up to a limited size and the offset `border`. */

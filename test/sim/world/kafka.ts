@@ -66,6 +66,10 @@ export class SimKafka {
     this.#isRebalancing = this.#members.size > 0;
   }
 
+  partitionCount(topic: string): number {
+    return this.#topics.get(topic).length;
+  }
+
   log({ topic, partition }: TopicPartition): KafkaRecord[] {
     return this.#topics.get(topic)[partition];
   }
@@ -277,6 +281,10 @@ export class SimConsumer implements GroupConsumer {
       clusterId: "sim",
       committed,
       note,
+      topicNotes: [...this.#kafka.commits.values()].flatMap((one) =>
+        one.topic === topic ? one.note : [],
+      ),
+      partitionCount: this.#kafka.partitionCount(topic),
       start: 0,
       end: log.length,
       offsetAt,
