@@ -89,6 +89,7 @@ class World {
         save: async () => ({}),
         settled: async () => {},
         endReplay: async () => {},
+        recordGap: async () => {},
         forget: () => this.events.push("forget"),
       },
       memoryMs: () => 2_000,

@@ -6,9 +6,10 @@ import type { Dbrp } from "#model/dbrp.ts";
 import type { EngineServices } from "../ports.ts";
 import type { Task } from "../runtime/task.ts";
 import type { TaskMaster } from "../runtime/task-master.ts";
-import { groupsOf } from "../snapshots/moved-groups.ts";
+import { groupsOf, recordGaps } from "../snapshots/moved-groups.ts";
 import { QueueLog } from "../snapshots/queue-log.ts";
 import { SNAPSHOT_VERSION } from "../snapshots/snapshot.ts";
+import type { Period } from "../status/inexact-results.ts";
 import type { AbsenceChecks } from "./absence-checks.ts";
 import type { OwnedPartitions } from "./owned-partitions.ts";
 import type { Partition } from "./partition.ts";
@@ -107,6 +108,13 @@ export class PartitionHost {
         });
       }
     });
+  }
+
+  /** Tells the tasks that the partition's groups lack a period. Call it before the later records. */
+  recordGap(partition: Partition, gap: Period): Promise<void> {
+    return this.#eachTask(partition, this.taskIds(partition), (task) =>
+      recordGaps(task, ({ part }) => (part === partition.id ? gap : undefined), "retention"),
+    );
   }
 
   /** Call it once `isReplaying` is false. No record may be written until the promise resolves. */

@@ -2,7 +2,7 @@
 
 import type { Group } from "#model/group.ts";
 import type { Task } from "../runtime/task.ts";
-import { type Period, spanning } from "../status/inexact-results.ts";
+import { type InexactCause, type Period, spanning } from "../status/inexact-results.ts";
 import { QueueReader } from "./queue-reader.ts";
 import {
   type GroupTest,
@@ -58,13 +58,17 @@ export function replaceGroups(task: Task, saved: TaskSnapshot, isMoved: GroupTes
 }
 
 /** Call it between messages, before the points that follow the gaps. */
-export function recordGaps(task: Task, gapOf: (group: Group) => HostGap | undefined): void {
+export function recordGaps(
+  task: Task,
+  gapOf: (group: Group) => (Period & Partial<HostGap>) | undefined,
+  cause: InexactCause = "partition",
+): void {
   const gaps = [...groupsOf(task)].flatMap((group) => gapOf(group) ?? []);
   const period = spanning(gaps);
   if (period === undefined) return;
   const { pipeline } = task;
   for (const { alerts } of pipeline.nodes) alerts?.recordGaps(gapOf);
-  pipeline.deps.services.inexact?.report(task.id, "partition", period, gaps[0]?.host);
+  pipeline.deps.services.inexact?.report(task.id, cause, period, gaps[0]?.host);
   pipeline.saveSoon();
 }
 

@@ -18,6 +18,7 @@ const REASONS = {
   released: "an edit has ended the wait for the backlogs of other hosts",
   dropped: "the rule was edited while it was stopped, and its waiting points are dropped",
   partition: "a host has a gap in its points, and may have written to a partition that was down",
+  retention: "Kafka has deleted the records of this period before they were read",
 } as const;
 export type InexactCause = keyof typeof REASONS;
 

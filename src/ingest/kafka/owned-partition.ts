@@ -4,7 +4,8 @@
  * A takeover loads the partition's checkpoint, and replays the records from there up to the committed
  * offset. Without a checkpoint, it rereads from the offset in the commit's metadata, which restores
  * windows but no older state. Neither raises alerts. Tasks that a checkpoint cannot cover get the
- * reread as well.
+ * reread as well. If retention has deleted records after the checkpoint, it is loaded anyway, and its
+ * windows count as incomplete.
  */
 
 import type { AssignedPartition } from "#clients/kafka/offsets.ts";
@@ -73,6 +74,8 @@ export class OwnedPartition implements TopicPartition {
   #pending: Pending | undefined;
   /** True while the tasks have exactly the records before `next`. */
   #isConsistent = false;
+  /** Set from a loss of records until the next record, whose time shows where the gap ends. */
+  #lostSinceMs: number | undefined;
   /** The number of writes whose alerts are not known to be stored. */
   #unsafeWrites = 0;
   /** The end offsets that have not been reached yet, with the times at which they were current. */
@@ -128,7 +131,6 @@ export class OwnedPartition implements TopicPartition {
     const { clock, engine } = this.#deps;
     // An older checkpoint only means a longer replay, so it is worth more than a reread.
     const isUsable = ({ offset, savedMs }: Pick<Checkpoint, "offset" | "savedMs">): boolean =>
-      start <= offset &&
       offset <= this.repeatedTo &&
       (offset >= (rereadFrom ?? 0) || clock.now().ms - savedMs <= KAFKA_CHECKPOINT_AGE_MS);
     const checkpoint = await this.#checkpoints.find(
@@ -144,7 +146,15 @@ export class OwnedPartition implements TopicPartition {
     } else if (rereadFrom !== undefined)
       this.#log.warn("the partition has no checkpoint, so its rules lose their older state");
     this.#isConsistent = true;
-    await this.advance(this.next);
+    this.recordLoss(start);
+    await this.advance(start);
+  }
+
+  /** Call it before advancing to `start`, if retention has deleted the records before that. */
+  recordLoss(start: number): void {
+    const checkpoint = this.#pending?.checkpoint;
+    if (start <= (checkpoint?.offset ?? this.next)) return;
+    this.#lostSinceMs ??= checkpoint?.savedMs ?? this.lastMs;
   }
 
   /** The offset that no write may cross, because the records from there on are treated otherwise. */
@@ -158,12 +168,17 @@ export class OwnedPartition implements TopicPartition {
     records: readonly KafkaRecord[],
     write: (destination: WriteDestination) => Promise<void>,
   ): Promise<void> {
-    const last = records.at(-1);
-    if (last === undefined) return;
-    const { db, rp } = this.#deps;
+    const [first, last] = [records[0], records.at(-1)];
+    if (first === undefined || last === undefined) return;
+    const { db, rp, engine } = this.#deps;
     for (const { offset, timeMs } of records) this.marks.add(offset, timeMs);
     await this.#exclusively(async () => {
       if (this.isLost) return;
+      if (this.#lostSinceMs !== undefined) {
+        const gap = { fromMs: Math.min(this.#lostSinceMs, first.timeMs), toMs: first.timeMs };
+        this.#lostSinceMs = undefined;
+        await engine.partitions.recordGap(this.state, gap);
+      }
       const [isRepeated, except] = [last.offset < this.repeatedTo, this.#pending?.except];
       this.#isConsistent = false;
       await write({ db, rp, part: this.state.id, hasLease: this.hasLease, isRepeated, except });

@@ -90,7 +90,7 @@ export class PartitionReader {
     held.firstPartitions = firstPartitionsOf(assigned);
     if (committed === undefined && (await this.#readsWhole(assigned, held)))
       held.committed = held.next = held.repeatedTo = start;
-    const rereadFrom = Math.min(repeatedTo, Math.max(start, decodeNote(note)?.from ?? repeatedTo));
+    const rereadFrom = Math.min(repeatedTo, decodeNote(note)?.from ?? goOn ?? end);
     await held.takeOver(start, committed === undefined || isRecreated ? undefined : rereadFrom);
     // Commit the start soon, so that a member that takes over starts there too.
     if (committed === undefined) held.committed = -1;
@@ -124,6 +124,7 @@ export class PartitionReader {
       this.#reportRecreated(range);
       held.restartAt(await range.offsetAt(held.lastMs));
     } else {
+      held.recordLoss(range.start);
       this.#reportMissed(range, Math.max(held.next, held.repeatedTo));
     }
     await held.advance(range.start);

@@ -235,6 +235,31 @@ describe("a change just before a kill", () => {
   });
 });
 
+describe("after retention has passed the checkpoint of a stopped server", () => {
+  function afterRetention(scripts, valueAt) {
+    const faults = [fault("restart", 0, 80, 30)];
+    const play = new Play(planOf(scripts, { members: 1, faults, valueAt, seconds: 240 }));
+    const { kafka } = play.runUntil(108).kafka;
+    for (const [key, partition] of kafka.commits)
+      kafka.starts.set(key, kafka.log(partition).length);
+    return play.runUntil(240);
+  }
+
+  test("a host that has died meanwhile is reported, and the healthy hosts are not", () => {
+    const scripts = { dead: DEADMAN, missing: `${STREAM}${HIGH}.missingData('fire', 20s)` };
+    const play = afterRetention(scripts, (host, second) =>
+      host === "a" && second > 85 ? undefined : 0,
+    );
+    for (const task of Object.keys(scripts)) expect(levels(play, task)).toEqual(["a: CRITICAL"]);
+  });
+
+  test("an incomplete window resolves no alert, and a complete one does", () => {
+    const sum = `${STREAM}|window().period(60s).every(5s).align()|sum('v')|alert().crit(lambda: "sum" > 100)`;
+    const play = afterRetention({ sum }, (host, second) => (host === "a" && second > 150 ? 0 : 2));
+    expect(levels(play, "sum")).toEqual(["a: CRITICAL OK", "b: CRITICAL", "c: CRITICAL"]);
+  });
+});
+
 describe("a rule with changeDetect", () => {
   const CHANGED = `${STREAM}|changeDetect('v')${HIGH}`;
   const faults = [fault("kill", 0, 100, 5)];

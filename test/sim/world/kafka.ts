@@ -28,6 +28,8 @@ interface Member {
 export class SimKafka {
   /** The partitions whose fetches return nothing, by `keyOf`. */
   readonly stalled = new Set<string>();
+  /** The first offset that retention has kept, by `keyOf`. It is checked only at an assignment. */
+  readonly starts = new Map<string, number>();
   readonly commits = new Map<string, Commit>();
   readonly #clock: Scheduler;
   readonly #topics = new Map<string, KafkaRecord[][]>();
@@ -285,7 +287,7 @@ export class SimConsumer implements GroupConsumer {
         one.topic === topic ? one.note : [],
       ),
       partitionCount: this.#kafka.partitionCount(topic),
-      start: 0,
+      start: this.#kafka.starts.get(keyOf({ topic, partition })) ?? 0,
       end: log.length,
       offsetAt,
     };
