@@ -112,7 +112,7 @@ export const endpoints = {
   "POST /users": {
     id: "createUser",
     access: "admin",
-    hosts: "any",
+    hosts: "own",
     openFor: "first-user",
     summary: "Creates a user.",
     body: UserBody,
@@ -131,7 +131,7 @@ export const endpoints = {
   "PATCH /users/:name": {
     id: "updateUser",
     access: "admin",
-    hosts: "any",
+    hosts: "own",
     summary: "Updates a user. Omitted properties are left unchanged.",
     pattern: "/users/*",
     body: UserBody,
@@ -155,7 +155,7 @@ export const endpoints = {
   "POST /users/share": {
     id: "shareUsers",
     access: "admin",
-    hosts: "any",
+    hosts: "own",
     summary:
       "Turns this member's local users into cluster-wide users. The users and their API tokens are then valid on all members. Existing users with the same names are replaced.",
     body: object({ names: list(string()) }),
@@ -173,7 +173,7 @@ export const endpoints = {
   "PATCH /accounts/:name": {
     id: "linkAccount",
     access: "admin",
-    hosts: "any",
+    hosts: "own",
     summary: "Links a user account to a person in the on-call schedules.",
     body: object({
       person: string(
@@ -192,7 +192,7 @@ export const endpoints = {
   "POST /tokens": {
     id: "createToken",
     access: "admin",
-    hosts: "any",
+    hosts: "own",
     summary: "Creates an API token.",
     body: ApiTokenBody,
     response: NewApiToken,

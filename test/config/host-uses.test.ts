@@ -51,3 +51,29 @@ test("another host cannot bring the file's secret to a new address by deleting i
   await update({ delete: ["token", "url"] });
   expect(service.current().ntfy).toMatchObject({ url: "http://a.test", token: "from-file" });
 });
+
+test("another host can change the targets only of a scraper without a secret", async () => {
+  const job = (id, secret) => `[[scraper]]
+name = "${id}"
+db = "db"
+rp = "rp"
+discoverer-service = "static-discovery"
+discoverer-id = "${id}"
+${secret}
+[[static-discovery]]
+id = "${id}"
+targets = ["a.test:9100"]
+`;
+  const text = `data_dir = "/d"\n${job("open", "")}${job("guarded", 'bearer-token = "t"')}`;
+  const { config } = loadConfig({ file: { path: "k.conf", text } });
+  const service = new ConfigService({ ...fakeServices(), config });
+  const move = (element) =>
+    service.update(
+      { section: "static-discovery", element, isFromOtherHost: true },
+      actionOf({ set: { targets: ["b.test:9100"] } }),
+    );
+  await move("open");
+  await expect(move("guarded")).rejects.toThrow("the secret of the scraper guarded");
+  const targets = service.current()["static-discovery"].flatMap((one) => one.targets);
+  expect(targets).toEqual(["b.test:9100", "a.test:9100"]);
+});

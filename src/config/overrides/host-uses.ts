@@ -5,6 +5,7 @@
 
 import { isSecretParameter, redactUrl } from "#lib/http/redact-url.ts";
 import { leaves } from "#lib/leaves.ts";
+import type { DaemonConfig } from "../daemon-config.ts";
 import type { Fields } from "../field.ts";
 import { isFromFile } from "../secret-files.ts";
 import type { Section } from "../section.ts";
@@ -32,6 +33,24 @@ export function newHostUse(
   const before = new Set(known.flatMap(usesIn).map(({ id }) => id));
   return usesIn(next).find(({ id, secret }) => !before.has(id) && !(secret && sent.has(secret)))
     ?.text;
+}
+
+/** The secrets of a scraper go to the addresses that its discovery finds. */
+export function discoveryUse(
+  { scraper }: Pick<DaemonConfig, "scraper">,
+  section: Section,
+  [before, after]: readonly [unknown, unknown],
+): string | undefined {
+  const entry = (value: unknown, id: string): unknown =>
+    elementsOf(value).find((one) => elementName(section, one) === id);
+  const affected = scraper.find(
+    ({ "discoverer-id": id, "discoverer-service": service, ...keys }) =>
+      service === section.name &&
+      (keys.password || keys["bearer-token"]) &&
+      entry(after, id) !== undefined &&
+      !Bun.deepEquals(entry(before, id), entry(after, id)),
+  );
+  return affected && `changing the targets that get the secret of the scraper ${affected.name}`;
 }
 
 interface Use {

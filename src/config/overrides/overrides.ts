@@ -24,7 +24,7 @@ import {
   OverrideError,
   unknownOptions,
 } from "./apply-overrides.ts";
-import { newHostUse } from "./host-uses.ts";
+import { discoveryUse, newHostUse } from "./host-uses.ts";
 import {
   ActionError,
   changedElement,
@@ -276,7 +276,9 @@ export class ConfigService {
     }
     if (target.isFromOtherHost) {
       const known = [this.#base, this.#current].map((one) => Reflect.get(one, section.name));
-      const use = newHostUse(section, { known, next: value }, action);
+      const use =
+        newHostUse(section, { known, next: value }, action) ??
+        discoveryUse(this.#current, section, [known[1], value]);
       if (use !== undefined) throw forbidden(`${path}: ${ownHostOnly(use)}`);
     }
     if (this.#overrides.isNoOp(changes)) {
