@@ -169,7 +169,7 @@ const BASH_CASES: readonly (readonly [string, readonly string[]])[] = [
   ["kapacitorctl member ", ["add", "decrypt", "encrypt", "list", "remove", "resume", "token"]],
   [
     "kapacitorctl member list -",
-    ["-dry-run", "-help", "-output", "-skipVerify", "-token", "-url", "-watch"],
+    ["-dry-run", "-force", "-help", "-output", "-skipVerify", "-token", "-url", "-watch"],
   ],
   ["kapacitorctl doctor -output ", ["json", "table"]],
   ["kapacitorctl member remove 5d1f", ["5d1f0d0a-3c52-4a86-8e5c-9a0f6f2b7c01"]],

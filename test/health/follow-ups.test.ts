@@ -5,9 +5,8 @@ import { levelName, WARNING } from "#alert/level.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { MonitoredMember } from "./monitored-member.ts";
 
-function start({ name = "disk", keys = ["follow-up-health-alerts"] } = {}) {
-  const member = new MonitoredMember({ sentWith: "always", delay: "trouble-after" });
-  member.keys = new Set(keys);
+function start({ name = "disk" } = {}) {
+  const member = new MonitoredMember({ delay: "trouble-after" });
   /** Returns the events of a time in which these subjects have the problem. */
   const during = (ms, ...subjects) => {
     const issue = { kind: "rule", name, level: WARNING, message: subjects.join("+"), subjects };
@@ -69,12 +68,6 @@ test("a new sender every minute raises fewer and fewer follow-ups, which name th
   expect(minutes).toEqual([1, 11, 31, 71, 131, 191]);
   expect(during(DAY_MS / 4, ...senders)).toEqual([expect.stringContaining("pod199.")]);
   expect(member.states.size).toBe(8);
-});
-
-test("without the key, only the message changes", () => {
-  const { member, during } = start({ keys: [] });
-  expect(during(HOUR_MS, "prod", "staging")).toEqual([]);
-  expect(member.states.get("rule:disk").message).toBe("prod+staging");
 });
 
 test("the summary has one event a day, which is a follow-up if it has a new rule", () => {

@@ -60,9 +60,7 @@ class Member {
       clock: this.clock,
       alerts: { event: (_, id) => this.states.get(id) },
       troubleAfterMs: MINUTE,
-      checks: [
-        { sentWith: "always", delay: "trouble-after", find: () => this.found, ...this.declared },
-      ],
+      checks: [{ delay: "trouble-after", find: () => this.found, ...this.declared }],
       restarts: {
         store,
         redetectMs: 5 * MINUTE,

@@ -55,7 +55,6 @@ export interface TestEngineOptions {
   readonly name?: string;
   readonly takesBatches?: boolean;
   readonly isReplay?: boolean;
-  readonly reportsStaleData?: boolean;
   readonly deadman?: DeadmanSettings;
   isUpgraded?(): boolean;
   readonly partitioned?: readonly Dbrp[];
@@ -83,7 +82,6 @@ export class TestEngine {
       ...this.outside,
       periods: options.periods,
       isUpgraded: () => options.isUpgraded?.() ?? true,
-      reportsStaleData: options.reportsStaleData === true,
       zoneOffsetMs: (ms) => options.zoneOffsetMs?.(ms) ?? 0,
       taskFailed: (task, error) => {
         this.failed.push({ task, error });

@@ -166,7 +166,7 @@ describe("keys", () => {
     await set(keys(1, 0));
     expect(add()).toContain("it seals with a key that is not in [cluster] encryption-keys here");
     await set(keys(0, 1));
-    expect(add()).toBe("");
+    expect(add()).toMatch(/^warning: nobody would hear.*\n$/);
     await lab.settled();
   });
 

@@ -40,7 +40,7 @@ function says<T>(ask: () => T, expected: T): Promise<void> {
 }
 
 const leftOut = (first: string): string =>
-  `Production guide: left out ${first}, sharing, authentication, sign-on, public-url, proxy, influxdb, prometheus, heartbeat, health-alerts, backup; see kapacitorctl doctor -production`;
+  `Production guide: left out ${first}, authentication, sign-on, public-url, proxy, influxdb, prometheus, heartbeat, health-alerts, backup; see kapacitorctl doctor -production`;
 
 describe("a cluster on one host", () => {
   let cluster: TestCluster;

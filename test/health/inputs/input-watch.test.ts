@@ -69,16 +69,6 @@ describe.each([
     'no data for "v" in 2 of 3 series',
   ],
   [
-    "field of an aggregate",
-    streamRule("cpu", KEEP).replace(
-      "|alert",
-      "|window().period(1m).every(1m)|max('v').as('v')|alert",
-    ),
-    CPU,
-    { lines: hosts("w=1", "a") },
-    'no data for "v"',
-  ],
-  [
     "InfluxQL result",
     queryRule("query", INFLUXQL),
     { series: { [INFLUXQL]: 2 } },
@@ -195,21 +185,21 @@ test("input that is optional, that a deadman watches, or that only some series h
   expect(site.reported.size).toBe(0);
 });
 
-test.each([
-  [true, 1],
-  [false, 0],
-])(
-  "with report-stale-data = %p, a rule that resolves single series reports %i lost inputs",
-  async (reportsStaleData, count) => {
-    const site = new Site(
-      { r: streamRule("cpu", ".missingData('resolve', 24h)") },
-      { reportsStaleData },
-    );
-    await site.run(20 * MINUTE, CPU);
-    await site.run(25 * MINUTE, NO_CPU);
-    expect(site.reported.size).toBe(count);
-  },
-);
+test("a rule that resolves single series reports its lost input", async () => {
+  const site = new Site({ r: streamRule("cpu", ".missingData('resolve', 24h)") });
+  await site.run(20 * MINUTE, CPU);
+  await site.run(25 * MINUTE, NO_CPU);
+  expect(site.reported.size).toBe(1);
+});
+
+test("a rule that loses the field of an aggregate has a fault instead of a second alert", async () => {
+  const window = "|window().period(1m).every(1m)|max('v').as('v')|alert";
+  const site = new Site({ r: streamRule("cpu", KEEP).replace("|alert", window) });
+  await site.run(20 * MINUTE, CPU);
+  await site.run(20 * MINUTE, { lines: hosts("w=1", "a") });
+  expect([...site.members[0].t.engine.rules.lastingFaults()].flat()).toHaveLength(1);
+  expect(site.issues).toEqual({});
+});
 
 test("an InfluxQL fleet may shrink, also beside old and new series that never had the field", async () => {
   const site = new Site({ r: queryRule("query", INFLUXQL) });
@@ -272,19 +262,21 @@ test("data on any member counts, and all members report its loss under one ID", 
   expect(ids).toEqual([["lost:db:cpu"], ["lost:db:cpu"]]);
 });
 
-describe("without report-lost-input", () => {
-  const RELEASED = { reportsLoss: false, silentMs: 30 * MINUTE };
+describe("with an explicit silent-after", () => {
+  const EXPLICIT = { minMs: 0, silentMs: 30 * MINUTE };
   const sent = (site: Site) => site.members[0].watch.issues.silent.map(({ message }) => message);
 
   test("a database is reported after silent-after, unless no task reads it", async () => {
-    const site = new Site({ r: streamRule("cpu") }, RELEASED);
+    const site = new Site({ r: streamRule("cpu") }, EXPLICIT);
     await site.members[0].t.write("m v=1", { db: "unused" });
     await site.run(12 * MINUTE, CPU);
     await site.run(29 * MINUTE, {});
     expect(sent(site)).toEqual([]);
     await site.run(MINUTE, {});
     expect(sent(site)).toEqual([
-      expect.stringContaining('No points received for "db"."rp" in the last 30 min. Check'),
+      expect.stringContaining(
+        'No points received for "db"."rp" in the last 30 min. Rules without data: r.',
+      ),
     ]);
     site.accept('input:"db"."rp"');
     await site.run(MINUTE, {});
@@ -296,7 +288,7 @@ describe("without report-lost-input", () => {
 
   test("tasks whose measurement never arrives are reported with the cause", async () => {
     const scripts = { a: streamRule("cpuu"), b: streamRule("cpuu"), c: streamRule("mem") };
-    const site = new Site({ ...scripts, d: streamRule("mem", ".optionalInput()") }, RELEASED);
+    const site = new Site({ ...scripts, d: streamRule("mem", ".optionalInput()") }, EXPLICIT);
     await site.members[0].t.write("mem v=1", { db: "wrong" });
     await site.run(31 * MINUTE, {});
     expect(site.issues).toMatchObject({
@@ -314,7 +306,7 @@ describe("without report-lost-input", () => {
   });
 
   test("while another member gets the data, only a member with its own subscription reports", async () => {
-    const site = new Site({ r: streamRule("cpu") }, RELEASED, 2);
+    const site = new Site({ r: streamRule("cpu") }, EXPLICIT, 2);
     site.subscription = { cause: "unreachable", isOwn: false };
     await site.run(31 * MINUTE, CPU, [site.members[1]]);
     expect(site.reported.size).toBe(0);

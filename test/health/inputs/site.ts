@@ -17,9 +17,6 @@ const START_MS = Date.UTC(2026, 0, 5, 12);
 const SETTINGS = {
   silentMs: 24 * HOUR,
   minMs: 15 * MINUTE,
-  reportsLoss: true,
-  reportsUnusable: true,
-  reportsFaults: false,
   misdirectedMs: 10 * MINUTE,
   ownDatabase: "_kapacitor",
 };
@@ -113,7 +110,6 @@ class Member {
     this.store = store;
     this.t = new TestEngine({
       start: { ms: site.nowMs, ns: 0 },
-      reportsStaleData: site.settings.reportsStaleData,
     });
     const { clock, engine, outside } = this.t;
     const open = ({ text }) => ({

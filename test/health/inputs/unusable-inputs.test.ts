@@ -126,7 +126,7 @@ test.each([
 });
 
 test("a missing field stays accepted through a restart, until another series loses it", async () => {
-  const site = new Site({ r: streamRule("cpu") }, { reportsFaults: true });
+  const site = new Site({ r: streamRule("cpu") });
   const accepted = () => {
     const { t, watch } = site.members[0];
     return [...t.engine.rules.lastingFaults()].flat().map((fault) => watch.isAccepted(fault));
@@ -151,7 +151,7 @@ test("a missing field stays accepted through a restart, until another series los
 });
 
 test("a repaired series leaves no room for another one to lose an accepted field", async () => {
-  const site = new Site({ r: streamRule("cpu") }, { reportsFaults: true });
+  const site = new Site({ r: streamRule("cpu") });
   const faults = () => [...site.members[0].t.engine.rules.lastingFaults()].flat();
   const accepted = () => faults().map((fault) => site.members[0].watch.isAccepted(fault));
   const lines = (fields) => ({ lines: [...fields].map((field, i) => `cpu,host=h${i} ${field}=1`) });

@@ -182,7 +182,7 @@ export class Course {
   silence(lengthMs: number, id?: Id): void {
     const { cluster } = this;
     const [first] = cluster.members;
-    const starts = { ms: (first?.wallOffsetMs ?? 0) + cluster.clock.now, ns: 0 };
+    const starts = { ms: Math.floor((first?.wallOffsetMs ?? 0) + cluster.clock.now), ns: 0 };
     const ends = { ms: starts.ms + lengthMs, ns: 0 };
     const [name, value] = id === undefined ? ["topic", this.#topic] : ["event", id];
     const matchers = [{ name, value, isRegex: false, isEqual: true }];
