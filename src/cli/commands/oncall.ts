@@ -186,7 +186,8 @@ function noteOn({ gap, instead, missing }: Shift): string {
 async function takeShift(args: Parsed<typeof TAKE_ARGS>, context: CommandContext): Promise<void> {
   const [rota, ...more] = args.rest;
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
-  const user = args.user ?? userName(context.environment);
+  const user =
+    args.user ?? (await context.api.call("GET /sessions")).person ?? userName(context.environment);
   const known = await rotaOf(rota, context);
   const isAccepting = (args.for ?? args.from ?? args.until) === undefined;
   const requested = known.swaps.find((swap) => swap.asked === true && swap.who === user);

@@ -103,7 +103,7 @@ export function writeConfig(
 ): void {
   const tempPath = `${path}.${process.pid}.tmp`;
   try {
-    mkdirSync(dirname(path), { recursive: true });
+    mkdirSync(dirname(path), { recursive: true, mode: dirname(path) === dataDir ? 0o700 : 0o777 });
     // The file may contain secrets.
     writeFileSync(tempPath, text, { mode: OWNER_ONLY, flag: "wx" });
     grantServiceRead(tempPath, dataDir);

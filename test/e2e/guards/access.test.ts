@@ -1,12 +1,12 @@
 /** The compiled program as a careful operator would try it: who gets in, what is kept, and what is said when not. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LoneDaemon, refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
 import { COPIED_AT_ONCE_BYTES } from "#storage/limits.ts";
-import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
+import { cli, mustRun, runWhileServing, until } from "../../../scripts/lab/lab.ts";
 
 const V1 = "/kapacitor/v1";
 const SECRET = "key-0a1b2c3d";
@@ -227,4 +227,41 @@ test("a log without its database stops the start and stays", async () => {
     stderr: expect.stringContaining("holds what was stored last"),
   });
   expect(statSync(join(directory, "kapacitor.db-wal")).size).toBeGreaterThan(0);
+});
+
+test("the CLI behind a proxy exports no secret, and its dry run names the program that is refused", async () => {
+  const daemon = await startLone({ directory: join(scratch, "proxied") });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => daemon.close());
+  const proxy = stack.use(
+    Bun.serve({
+      hostname: "127.0.0.1",
+      port: 0,
+      async fetch(request) {
+        const { pathname, search } = new URL(request.url);
+        const headers = new Headers({ "X-Forwarded-For": "192.0.2.1" });
+        const body = request.method === "GET" ? undefined : await request.bytes();
+        const response = await fetch(daemon.url + pathname + search, {
+          method: request.method,
+          headers,
+          body,
+        });
+        return new Response(await response.bytes(), { status: response.status });
+      },
+    }),
+  );
+  const remote = (...words) => runWhileServing("kapacitor", "-url", proxy.url.origin, ...words);
+  const files = join(scratch, "files");
+  await remote("export", files);
+  const handler = { id: "pd", kind: "pagerduty2", options: { "routing-key": "0123456789abcdef" } };
+  await post(`${daemon.url}${V1}/alerts/topics/t/handlers`, JSON.stringify(handler));
+  await expect(remote("export", files)).rejects.toThrow("exporting the secrets of handler");
+
+  mkdirSync(join(files, "tasks"), { recursive: true });
+  writeFileSync(join(files, "alertmanager.yml"), "route: {receiver: a}\nreceivers: [{name: a}]");
+  writeFileSync(
+    join(files, "tasks/t.tick"),
+    `dbrp "db"."rp"\nstream|from()|alert().exec('/bin/true')`,
+  );
+  await expect(remote("apply", "-dry-run", files)).rejects.toThrow(/task t: .* own host/);
 });
