@@ -12,6 +12,9 @@ type Uses = Runtime & AlertFeature & RouteFeature & TaskFeature;
 /** Only these scripts are evaluated. The script of every Prometheus rule names the routed topic. */
 const MAY_NAME_TOPIC = /\btopic\b(?!\('prometheus'\))/;
 
+/** A topic that is routed only while it lacks a handler is still one to add handlers to. */
+const IS_TAKEN = (): boolean => true;
+
 /** The web UI polls, so the scripts are read again only after a task has changed. */
 const scans = new WeakMap<object, { readonly changes: number; readonly found: Promise<boolean> }>();
 
@@ -32,7 +35,8 @@ async function namesUnroutedTopic({ clock, language, routes, tasks }: Uses): Pro
   for (const some of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
     for (const task of some) {
       const targets = MAY_NAME_TOPIC.test(task.script) ? alertTargets(task, { language }) : [];
-      if (targets.some(({ topic }) => topic !== "" && !routes.topics.has(topic))) return true;
+      if (targets.some(({ topic }) => topic !== "" && !routes.topics.has(topic, IS_TAKEN)))
+        return true;
       await slice.yieldIfDue();
     }
   }
