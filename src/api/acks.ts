@@ -45,7 +45,7 @@ export const AckBody = named("AckBody", {
   comment: maybe(string()),
   "skip-unsent": optional(
     boolean(
-      "Skips unacknowledged alerts that are silenced, inhibited or muted by a time interval, and whose current level has not been sent to anyone. They then notify when the muting ends.",
+      "Skips unacknowledged alerts that are silenced, inhibited or muted by a time interval, and whose current level has not been sent to a pager, or to any receiver if they have no pager. They then notify when the muting ends.",
     ),
   ),
   user: maybe(

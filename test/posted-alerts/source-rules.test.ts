@@ -338,6 +338,12 @@ describe.each(repeats([3, 1]))("stated times on %d members", (members) => {
     ["a late retry within five minutes", [down(-60), up(0), 200, down(-30)], 1, "resolved"],
     ["an outage after the clock was set back", [down(-60), up(0), 400, down(-HOUR)], 2, "firing"],
     ["its recovery", [down(-60), up(0), 400, down(-HOUR), up(20 - HOUR)], 2, "resolved"],
+    [
+      "an outage with the wrong clock just after an ignored recovery",
+      [down(0), up(-HOUR), down(20 - HOUR)],
+      2,
+      "firing",
+    ],
     ["an outage after an ignored recovery", [down(0), up(-HOUR), down(30)], 2, "firing"],
     [
       "an outage with the wrong clock after an ignored recovery, which is then repeated",

@@ -77,11 +77,16 @@ export class DeliveryFailures {
 
   /** Returns the report about a notification, if there is one. */
   about(sent: SentNotification): DeliveryFailure | undefined {
-    return this.#byHandler.get(sent.handler)?.find(({ id, sentAtMs, tags, topic }) => {
-      const sinceMs = sentAtMs - Math.floor(sent.atMs);
-      if (topic !== sent.topic || sinceMs < 0 || sinceMs >= DELIVERY_FAILURE_MATCH_MS) return false;
-      if (tags === undefined) return id === sent.id;
-      return hasGroupLabels(topic, sent, tags);
+    return this.since(sent).find(
+      ({ sentAtMs }) => sentAtMs - Math.floor(sent.atMs) < DELIVERY_FAILURE_MATCH_MS,
+    );
+  }
+
+  /** Returns the reports about this and later notifications of the alert. */
+  since(sent: SentNotification): readonly DeliveryFailure[] {
+    return (this.#byHandler.get(sent.handler) ?? []).filter(({ id, sentAtMs, tags, topic }) => {
+      if (topic !== sent.topic || sentAtMs < Math.floor(sent.atMs)) return false;
+      return tags === undefined ? id === sent.id : hasGroupLabels(topic, sent, tags);
     });
   }
 }

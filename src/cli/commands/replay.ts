@@ -21,8 +21,8 @@ export const replay: Command = command({
   name: "replay",
   summary: "Replay a recording to a task.",
   description: `Replays a recording to a task, enabled or not, waits until the task has processed it, and prints the replay's ID.
-The task sends real notifications and writes to its databases. It sends no recovery for an alert that still fires at the
-end of the recording. Alerts that were already firing are not affected.`,
+The task sends real notifications and writes to its databases. If the task is enabled, the alerts that only the replay
+has raised are resolved at its end. Alerts that were already firing are not affected.`,
   examples: ["kapacitor replay -recording e24db07d -task cpu_alert -rec-time"],
   json: "the replay, as returned by GET /kapacitor/v1/replays/ID",
   changes: true,

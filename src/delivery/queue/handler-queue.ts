@@ -95,7 +95,9 @@ export class HandlerQueue implements WatchedQueue {
 
   /** True if the receiver keeps notifications in the queue, so that an escalation must move on. */
   get isHeld(): boolean {
-    return this.#isPausedByError || Boolean(this.quota?.reason);
+    if (this.#isPausedByError || this.quota?.reason) return true;
+    // People who share an account wait behind the failed request, and make none of their own.
+    return this.#jobs.size > 0 && this.receiverQueue.isPausedByError;
   }
 
   get inFlightMs(): number | undefined {
@@ -149,6 +151,7 @@ export class HandlerQueue implements WatchedQueue {
     if (jobs === undefined) this.#ids.set(id, [job]);
     else jobs.push(job);
     this.worsened(id, level);
+    if (this.#deps.held !== undefined && this.isHeld) this.#deps.held();
   }
 
   /**

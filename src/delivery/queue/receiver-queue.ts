@@ -15,8 +15,9 @@ import { PriorityQueue, type QueueEntry } from "./priority.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
 export class ReceiverQueue {
-  /** The error of the last response if that was a 429, or else an empty string. */
+  /** The error of the last response if that has paused the queue, or else an empty string. */
   refusal = "";
+  #hasFailed = false;
   readonly #clock: Clock;
   readonly #newLimiter: () => RateLimiter;
   #limiter: RateLimiter;
@@ -53,7 +54,9 @@ export class ReceiverQueue {
   /** Records the outcome of an attempt. Call `run` afterwards to start the next entries. */
   end(begunAt: number, outcome: Outcome): void {
     const now = this.#clock.monoMs();
-    this.refusal = outcome.kind === "slower" ? outcome.error : "";
+    this.#hasFailed = outcome.kind === "retry" && (outcome.afterMs ?? 0) > 0;
+    const pauses = outcome.kind === "slower" || (outcome.kind === "retry" && this.#hasFailed);
+    this.refusal = pauses ? outcome.error : "";
     if (outcome.kind === "sent") this.#limiter.recordSuccess(now);
     else if (outcome.kind === "slower")
       this.#limiter.recordThrottled(begunAt, now, outcome.afterMs);
@@ -81,6 +84,11 @@ export class ReceiverQueue {
   /** True if a notification waits, or the next one would have to. */
   get isBusy(): boolean {
     return !this.#order.isEmpty || this.pausedMs() > 0;
+  }
+
+  /** True during the pause that the receiver has asked for with a server error. */
+  get isPausedByError(): boolean {
+    return this.#hasFailed && this.pausedMs() > 0;
   }
 
   /** True if the receiver has throttled recently. */

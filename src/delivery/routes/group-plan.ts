@@ -1,9 +1,11 @@
 /** Decides what one integration has to send about one group, by comparing it with its record. */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import { startOf } from "#alert/events/event.ts";
 import { isDailySummary } from "#alert/events/health-alerts.ts";
 import { groupDue } from "../decision/due.ts";
 import { type PagerAction, pagerAction } from "../decision/pager-incident.ts";
+import { UNDELIVERED_RETRY_MS } from "../limits.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import { isSuperseded } from "./alert-instances.ts";
 import type { RoutesContext } from "./context.ts";
@@ -105,10 +107,25 @@ function isReminderDue(
 ): boolean {
   const { entry } = record;
   const isRecent = nowMs - entry.sentMs <= group.route.repeatIntervalMs;
-  if (isRecent && !firing.some((one) => isUndelivered(context, record, one))) return false;
+  if (isRecent && !firing.some((one) => isRetryDue(context, record, one, nowMs))) return false;
   return firing.some(
     (one) => isRepeated(context, one, entry) && !context.acks.of(one.alert.topic, one.state.id),
   );
+}
+
+/** An undelivered message is sent again, with a delay that doubles each time. */
+function isRetryDue(
+  context: RoutesContext,
+  record: GroupRecord,
+  one: PlannedAlert,
+  nowMs: number,
+): boolean {
+  if (!isUndelivered(context, record, one)) return false;
+  const { alert, state } = one;
+  const { entry, handler } = record;
+  const atMs = Math.min(startOf(state).ms, entry.sentMs);
+  const { length } = context.failures.since({ ...state, topic: alert.topic, handler, atMs });
+  return nowMs - entry.sentMs >= UNDELIVERED_RETRY_MS * 2 ** (length - 1);
 }
 
 /** True if the receiver has reported that the group's last message did not arrive. */

@@ -319,7 +319,7 @@ export class RouteGroups {
     trace.step(event, { stage, verdict, reason, handler, at: clock.now() });
   }
 
-  /** Call when a receiver reports a failure. The group's next flush sends its message again. */
+  /** Call when a receiver reports a failure. A later flush of the group sends its message again. */
   undelivered({ handler, reason }: DeliveryFailure): void {
     for (const record of this.records.all()) {
       const target = record.handler === handler ? this.targetOf(record) : undefined;

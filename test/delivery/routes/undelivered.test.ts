@@ -9,8 +9,8 @@ const ROUTES = `route: {receiver: phone, group_by: [alertname], group_wait: 1s, 
 receivers: [{name: phone, service_configs: [{kind: twilio, options: {call: "+12025550102"}}]}]`;
 
 test.each([
-  ["is made once more", 1, false, 2],
-  ["is made once more by a cluster", 3, false, 2],
+  ["is made again", 1, false, 2],
+  ["is made again by a cluster", 3, false, 2],
   ["is not repeated after an acknowledgement", 1, true, 1],
 ])("a failed call %s", async (_, members, isAcknowledged, count) => {
   using site = new Site({ ...TUTORIAL, source: "posted", members, owners: members });
@@ -31,6 +31,16 @@ test.each([
   if (members === 1) expect(await site.request(`${path}/trace`)).toContain("the call failed");
   if (isAcknowledged)
     await site.request("alerts/acks", { alerts: [{ topic, event: id }], user: "anna" });
-  await site.until(600);
+  await site.until(290);
+  expect(calls()).toHaveLength(1);
+  await site.until(400);
   expect(calls()).toHaveLength(count);
+  // The wait doubles after the second failure.
+  const again = new URL(new URLSearchParams(calls().at(-1).body).get("StatusCallback"));
+  const next = { ...failure, key: "CA2", sentAtMs: Number(again.searchParams.get("at")) };
+  site.call(({ alerts }) => alerts.failures.report(next));
+  await site.until(890);
+  expect(calls()).toHaveLength(count);
+  await site.until(2_400);
+  expect(calls()).toHaveLength(2 * count - 1);
 });

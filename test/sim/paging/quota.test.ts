@@ -77,6 +77,14 @@ describe.each([
     expect(paged(site)).toContain("anna");
   });
 
+  test("a person who waits behind the pause of a shared account is skipped too", async () => {
+    using site = await siteWith(setup);
+    site.paused.add("anna");
+    await post(site, "alpha");
+    await site.until(28);
+    expect(paged(site)).toEqual(["hook"]);
+  });
+
   const remarksTo = (site, who) =>
     site.requests
       .filter(({ body, url }) => (url + body).includes(`"topic":"${who}"`))
