@@ -141,7 +141,7 @@ export const endpoints = {
   "DELETE /users/:name": {
     id: "deleteUser",
     access: "admin",
-    hosts: "any",
+    hosts: "own",
     summary:
       "Deletes a user, if it exists, and revokes its API tokens. Deleting a single sign-on user, such as oidc:eva, signs that user out.",
     pattern: "/users/*",
@@ -201,7 +201,7 @@ export const endpoints = {
   "DELETE /tokens/:id": {
     id: "revokeToken",
     access: "admin",
-    hosts: "any",
+    hosts: "own",
     summary: "Revokes an API token.",
     errors: [403, 404],
   },

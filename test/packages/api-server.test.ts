@@ -229,7 +229,12 @@ test.skipIf(missingProgram("helm") !== undefined)(
     cpSync(CHART, chart, { recursive: true });
     cpSync("test/released/1.1.0/helm-values.yaml", join(chart, "values.yaml"));
     const render = (path) => run([programPath("helm"), "template", "kapacitor", path]);
-    expect(render(chart)).toBe(render(CHART));
+    // Those values have a retired key, which the server ignores.
+    const comparable = (path) =>
+      render(path)
+        .replace(/ +global-once = true\n/, "")
+        .replace(/checksum.*/g, "");
+    expect(comparable(chart)).toBe(comparable(CHART));
     expect(render(chart)).toContain("runAsNonRoot: true");
   },
 );

@@ -172,6 +172,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     host.type("sed -i 's/task-redundancy = 3/task-redundancy = 2/' /etc/kapacitor/kapacitor.conf");
     host.type(install);
     expect(host.type("kapacitord config")).toContain("task-redundancy = 2");
+    host.type("sed -i 's/task-redundancy = 2/task-redundancy = 3/' /etc/kapacitor/kapacitor.conf");
     await begin(host);
     expect(await job(host)).toBe("CRITICAL");
   });

@@ -13,7 +13,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "#config/config-error.ts";
 import {
   findConfigFile,
@@ -103,7 +103,10 @@ export function writeConfig(
 ): void {
   const tempPath = `${path}.${process.pid}.tmp`;
   try {
-    mkdirSync(dirname(path), { recursive: true, mode: dirname(path) === dataDir ? 0o700 : 0o777 });
+    mkdirSync(dirname(path), {
+      recursive: true,
+      mode: resolve(dirname(path)) === dataDir ? 0o700 : 0o777,
+    });
     // The file may contain secrets.
     writeFileSync(tempPath, text, { mode: OWNER_ONLY, flag: "wx" });
     grantServiceRead(tempPath, dataDir);

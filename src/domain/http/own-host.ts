@@ -1,3 +1,5 @@
+/** The text of refusals for other hosts, which the CLI also recognizes. */
+
 export const OWN_HOST_ONLY = "is allowed only from the server's own host";
 
 /** The refusal of something that only the server's own host may do without authentication. */

@@ -24,6 +24,7 @@ test("a route uses the server's services, and reports the addresses that it leav
     directory,
     sections: `[alert]
 trouble-after = "1s"
+route-topics = ["prometheus"]
 [ntfy]
 enabled = true
 url = "${ntfy.url}"

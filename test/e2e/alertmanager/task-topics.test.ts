@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { getJson, point, TestCluster } from "#scripts/lab/cluster-lab.ts";
+import { point, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { until } from "#test/support/until.ts";
 
 const script = `dbrp "telegraf"."autogen"
@@ -18,7 +18,7 @@ receivers: [{name: a, webhook_configs: [{url: "${url}"}]}]`;
   return (await fetch(`${cluster.at(0).process.url}/kapacitor/v1/definitions/apply`, init)).text();
 }
 
-test("with task-topics, each alert node without a destination is routed on its own", async () => {
+test("each alert node without a destination is routed on its own", async () => {
   const sent = [];
   await using hook = Bun.serve({
     hostname: "127.0.0.1",
@@ -29,7 +29,7 @@ test("with task-topics, each alert node without a destination is routed on its o
       return new Response();
     },
   });
-  const cluster = await TestCluster.open({ alert: 'route-topics = ["task*"]\ntask-topics = true' });
+  const cluster = await TestCluster.open({ alert: 'route-topics = ["task*"]' });
   try {
     expect(await apply(cluster, hook.url)).not.toContain("without a topic");
     await cluster.write(point("db1", "CRITICAL", 0));
@@ -37,20 +37,6 @@ test("with task-topics, each alert node without a destination is routed on its o
     await cluster.write(point("db1", "WARNING", 1));
     await until("a recovery", () => sent.length >= 3 || sent);
     expect(sent.sort()).toEqual(["task.cpu firing", "task.cpu resolved", "task2.cpu firing"]);
-  } finally {
-    await cluster.close();
-  }
-});
-
-test("without task-topics, apply and route test say that such a rule is not routed", async () => {
-  const cluster = await TestCluster.open({ members: 1, alert: 'route-topics = ["*"]' });
-  try {
-    expect(await apply(cluster, cluster.webhook.url)).toContain(
-      "without a topic does not reach the routes",
-    );
-    await expect(getJson(cluster.at(0).process, "alerts/routes?task=cpu")).rejects.toThrow(
-      "has no topic",
-    );
   } finally {
     await cluster.close();
   }

@@ -35,7 +35,7 @@ function pathOf({ handler, kind }: ScriptAlert["recipients"][number]): string {
   return kind === "slack" ? "slack" : "inline";
 }
 
-const INIT = '[alert]\nglobal-once = true\nroute-topics = ["*"]\ntask-topics = true\n';
+const INIT = '[alert]\nroute-topics = ["*"]\n';
 
 test.each([
   {
@@ -67,7 +67,7 @@ test.each([
     expected: {
       bare: "slack",
       named: "handler slack",
-      same: "handler slack",
+      same: "handler",
       inline: "inline slack",
       yaml: "slack",
     },
@@ -77,7 +77,7 @@ test.each([
     settings: "",
     isGlobal: false,
     expected: { bare: "", named: "handler", same: "handler", inline: "inline", yaml: "" },
-    nobody: ["no-topic", "no-receiver"],
+    nobody: ["no-receiver", "no-receiver"],
   },
 ])("with $server, the editor names the receivers that a rule notifies", async (world) => {
   const got: { path: string; text: string }[] = [];

@@ -162,7 +162,7 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
     await ui.page.getByText("from 22:00 to 08:00").waitFor();
     expect(await cells("errors")).toEqual(["errors", "1", "1"]);
     expect(await cells("disk")).toEqual(["disk", "1", "0"]);
-    expect(await cli("oncall", "report", "-past", "7d")).toContain("\nerrors: 1 of 1");
+    expect(await cli("oncall", "report", "-since", "7d")).toContain("\nerrors: 1 of 1");
     await ui.check("report");
   });
 

@@ -60,7 +60,7 @@ async function open({ sections = "", http = "", files = {} }) {
       const [method, path] = request.split(" ");
       const response = await fetch(`${daemon.url}/kapacitor/v1${path}`, {
         method,
-        headers: user ? { Authorization: `Basic ${btoa(`${user}:pw`)}` } : {},
+        headers: user ? { Authorization: `Basic ${btoa(`${user}:long-enough`)}` } : {},
         body: typeof body === "string" ? body : JSON.stringify(body),
       });
       expect(response.ok).toBe(true);
@@ -211,15 +211,15 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     const { api, check, choose, fill, follow, go, got, page, press, see } = ui;
     const signIn = async (name) => {
       await fill("Username", name);
-      await fill("Password", "pw");
+      await fill("Password", "long-enough");
       await press("Sign in");
     };
-    await api("POST /users", { name: "admin", password: "pw", type: "admin" }, "");
+    await api("POST /users", { name: "admin", password: "long-enough", type: "admin" }, "");
     await go("users");
     await signIn("admin");
     await press("New user");
     await fill("Username", "eva");
-    await fill("Password", "pw");
+    await fill("Password", "long-enough");
     await fill("Can edit for teams", "storage");
     await press("Create user");
     await see("edit for team storage");

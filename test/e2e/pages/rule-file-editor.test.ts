@@ -149,6 +149,8 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     await press(page, "Save changes");
     await page.waitForURL(/#task\?id=disks.Full/);
     expect(await run("list", "tasks", "disks.Empty")).toContain("disabled");
+    // A rule file cannot say that a rule is disabled.
+    await run("enable", "disks.Empty");
     await run("export", folder);
     expect(readFileSync(path, "utf8")).toBe(FILE.replace("> 90", `> ${value}`));
     promtool("check", "rules", path);

@@ -40,7 +40,10 @@ describe.skipIf(missing !== undefined)(`services ${missing ?? ""}`, () => {
         return new Response("ok");
       },
     });
-    [cluster, browser] = await Promise.all([TestCluster.open(), openBrowser()]);
+    [cluster, browser] = await Promise.all([
+      TestCluster.open({ cluster: "share-by-default = false" }),
+      openBrowser(),
+    ]);
   });
   afterAll(async () => {
     await Promise.all([browser?.close(), cluster?.close(), receiver?.stop(true)]);
