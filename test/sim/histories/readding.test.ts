@@ -35,6 +35,7 @@ function open({ seed = 1, latencyMs = 1, keep = undefined, lagMs = 0 } = {}) {
     dbrps: [DBRP],
     status: "enabled",
     vars: {},
+    cluster: false,
   };
   for (const member of members) cluster.call(({ tasks }) => tasks.tasks.create(task), member);
   cluster.call(({ tasks }) => tasks.handlers.create(specOf({ ...HANDLER, keep }, REVISION), true));
