@@ -156,6 +156,8 @@ interface SingleEventFields extends EventFields {
   readonly caughtUpFor?: "programs" | "people" | "delayed" | "nobody";
   /** No handler, global receiver or later node takes the alert. See `untaken-alerts.ts`. */
   readonly isUntaken?: true;
+  /** Only a replay has raised the alert. A real event ends it, and begins a new incident. */
+  readonly isReplayed?: true;
   /** In a manual page to a receiver, which a later edit of the routes must not stop. */
   readonly pageSteps?: PageSteps;
   /** The duration of the longest incident that a summary reports, or that a firing alert has had. */
@@ -242,6 +244,8 @@ export interface EventState {
   /** See `RaisedEvent`. */
   readonly isUntaken?: true;
   /** See `RaisedEvent`. */
+  readonly isReplayed?: true;
+  /** See `RaisedEvent`. */
   readonly pageSteps?: PageSteps;
   /** See `RaisedEvent`. */
   readonly escalating?: Escalating;
@@ -283,6 +287,7 @@ export function stateOf(event: SingleEvent, incident?: Incident): EventState {
   if (hasNoRecoveries(event)) state.noRecoveries = true;
   if (event.pageSteps !== undefined) state.pageSteps = event.pageSteps;
   if (event.isUntaken) state.isUntaken = true;
+  if (event.isReplayed) state.isReplayed = true;
   if (event.escalating !== undefined) state.escalating = event.escalating;
   if (raisedAt !== undefined && raisedBy !== undefined) {
     state.raisedAt = raisedAt;

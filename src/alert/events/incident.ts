@@ -38,10 +38,10 @@ const LEFT_LEVELS = [
  * there is no incident, or if it begins with this event.
  */
 export function incidentAfter(
-  known: Pick<EventState, "dataTime" | "incident" | "level" | "time"> | undefined,
-  { level, time }: { readonly level: Level; readonly time: Time },
+  known: Pick<EventState, "dataTime" | "incident" | "isReplayed" | "level" | "time"> | undefined,
+  { isReplayed, level, time }: Pick<EventState, "isReplayed" | "level" | "time">,
 ): Incident | undefined {
-  if (known === undefined) return undefined;
+  if (known === undefined || (known.isReplayed && !isReplayed && level !== OK)) return undefined;
   if (known.level !== OK) {
     const { incident = { since: known.time } } = known;
     if (level === OK) return { ...incident, over: time };

@@ -1,5 +1,8 @@
 /** The alert port that the tasks get. It ties each event to the write that caused it. */
 
+import type { EventState } from "#alert/events/event.ts";
+import { sharedRecoveryOf } from "#alert/events/synthetic-recovery.ts";
+import { OK } from "#alert/level.ts";
 import type { AlertPort, TopicPort } from "../ports.ts";
 import type { TaskMaster } from "./task-master.ts";
 import type { WriteQueue } from "./write-queue.ts";
@@ -10,9 +13,20 @@ interface EngineParts {
   writes(): WriteQueue;
 }
 
+const REPLACED = "A replay raised this alert, and the task now gets real data for it.";
+
 export function engineAlerts(alerts: TopicPort, engine: EngineParts, isReplay: boolean): AlertPort {
+  /** A live task resolves a replay's alert, which would otherwise hide a real one of that level. */
+  const lastState = (topic: string, id: string): EventState | undefined => {
+    const state = alerts.lastState(topic, id);
+    if (!state?.isReplayed) return state;
+    if (state.level !== OK)
+      alerts.publish(sharedRecoveryOf(topic, state, { at: state.time, why: REPLACED }), "cluster");
+    return undefined;
+  };
   return {
     publish: (event, scope, behind) => {
+      if (event.level !== OK) lastState(event.topic, event.id);
       const task = engine.master().get(event.taskName);
       const isDivided = task?.pipeline.kafka !== undefined;
       const { kafka } = engine.master();
@@ -39,7 +53,7 @@ export function engineAlerts(alerts: TopicPort, engine: EngineParts, isReplay: b
     isBlank: (topic) => alerts.isBlank(topic),
     takesSilentRecoveries: (topic) => alerts.takesSilentRecoveries(topic),
     statesOf: (topic, minLevel) => alerts.statesOf(topic, minLevel),
-    lastState: (topic, id) => alerts.lastState(topic, id),
+    lastState,
     isStateLost: (topic, id) => alerts.isStateLost(topic, id),
     deletedState: (topic, id) => alerts.deletedState(topic, id),
     openInline: (...opened) => alerts.openInline(...opened),

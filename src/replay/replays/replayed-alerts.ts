@@ -57,7 +57,9 @@ export class ReplayedAlerts {
   #publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
     const raised = this.#know(event.topic, stateOf(event));
     raised.scope = scope;
-    if (event.level !== OK || raised.live === undefined) this.#alerts.publish(event, scope, behind);
+    if (raised.live === undefined)
+      this.#alerts.publish({ ...event, isReplayed: true }, scope, behind);
+    else if (event.level !== OK) this.#alerts.publish(event, scope, behind);
   }
 
   closeHandlers(): void {
@@ -73,7 +75,10 @@ export class ReplayedAlerts {
         if (live !== undefined) {
           if (!this.#isOwn(topic)) this.#alerts.remember(topic, live);
         } else if (this.#isLeftFiring(topic, state)) {
-          this.#alerts.publish(recoveryOf(topic, state, { at, why: REPLAY_ENDED }), scope);
+          this.#alerts.publish(
+            { ...recoveryOf(topic, state, { at, why: REPLAY_ENDED }), isReplayed: true },
+            scope,
+          );
         }
       }
     }
@@ -109,8 +114,8 @@ export class ReplayedAlerts {
     const liveTopic = isOwn ? `main${topic.slice(this.#replay.length)}` : topic;
     const state = this.#alerts.lastState(liveTopic, raised.state.id);
     if (state === undefined || (!isOwn && raised.times.has(dataTimeOf(state).ms))) return;
-    // An earlier replay of a disabled task leaves alerts that are not live.
-    raised.live = state.level === OK || this.#isDisabled(state.task ?? "") ? undefined : state;
+    const isLive = state.level !== OK && !state.isReplayed && !this.#isDisabled(state.task ?? "");
+    raised.live = isLive ? state : undefined;
   }
 
   #isOwn(topic: string): boolean {

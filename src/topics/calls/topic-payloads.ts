@@ -81,6 +81,9 @@ export function encodeExtras(states: readonly EventState[]): Wire<TObject<typeof
     ...(states.some(({ isUntaken }) => isUntaken)
       ? { untaken: states.map(({ isUntaken }) => isUntaken ?? 0) }
       : {}),
+    ...(states.some(({ isReplayed }) => isReplayed)
+      ? { replayed: states.map(({ isReplayed }) => isReplayed ?? 0) }
+      : {}),
     ...(states.some(({ pageSteps }) => pageSteps)
       ? { pageSteps: states.map(({ pageSteps }) => pageSteps ?? 0) }
       : {}),
@@ -115,6 +118,7 @@ const EXTRAS = {
   raised: extra(tuple({ raisedAt: Count, raisedBy: MemberSchema }), (raised) => raised),
   noRecoveries: extra(Unknown, (flag) => (flag === true ? { noRecoveries: true } : {})),
   untaken: extra(Type.Literal(true), (isUntaken) => ({ isUntaken })),
+  replayed: extra(Type.Literal(true), (isReplayed) => ({ isReplayed })),
   pageSteps: extra(PageSteps, (pageSteps) => ({ pageSteps })),
   escalating: extra(EscalatingSchema, (escalating) => ({ escalating })),
   expiries: extra(ExpirySchema, (expiry) => ({ expiry })),

@@ -4,7 +4,7 @@
  */
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { influxdMissing } from "#scripts/lab/influxd.ts";
 import { type Member, mustRun, until } from "../../../scripts/lab/lab.ts";
@@ -102,6 +102,40 @@ describe.skipIf(missing !== undefined)(
           ],
         },
       ]);
+    });
+
+    test("an acknowledged alert of a replay hides no real failure, and real data resolves it", async () => {
+      const { member, kapacitor } = await open();
+      const alert = `|alert().id('{{ index .Tags "host" }}').crit(lambda: "v" > 90).stateChangesOnly().topic('cpu')`;
+      await createTask(member, "cpu", `stream|from().measurement('cpu').groupBy('host')${alert}`);
+      const [directory, now] = [openDirectory(), Math.floor(Date.now() / 1000)];
+      const [path, file] = [join(directory, "sent"), join(directory, "handler.json")];
+      const handler = { id: "log", topic: "cpu", kind: "log", match: "changed() == TRUE" };
+      writeFileSync(path, "");
+      writeFileSync(file, JSON.stringify({ ...handler, options: { path } }));
+      kapacitor("define-topic-handler", file);
+      const sent = (host) =>
+        readFileSync(path, "utf8")
+          .split("\n")
+          .flatMap((line) => (line.includes(`"id":"${host}"`) ? JSON.parse(line).level : []));
+      const words = ["-task", "cpu", "-duration", "1s", "-recording-id", "rs", "-no-wait"];
+      kapacitor("record", "stream", ...words);
+      // The replay moves the first point to the present, and so the failures into the future.
+      await write(member, "cpu,host=a v=1 10\ncpu,host=a v=99 7000\ncpu,host=b v=99 7000\n");
+      await write(member, "cpu v=0 9000000000\n");
+      await until("the recording to end", async () => {
+        return (await entry(member, "recordings/rs")).status === "finished";
+      });
+      kapacitor("replay", "-recording", "rs", "-task", "cpu");
+      kapacitor("alert", "ack", "cpu", "a", "-user", "anna");
+      kapacitor("enable", "cpu");
+      await write(member, `cpu,host=a v=99 ${now}\ncpu,host=b v=1 ${now}\n`);
+      await until("the real levels", async () => sent("a").length + sent("b").length === 5);
+      expect([sent("a"), sent("b")]).toEqual([
+        ["CRITICAL", "OK", "CRITICAL"],
+        ["CRITICAL", "OK"],
+      ]);
+      expect((await entry(member, "alerts/acks")).acks).toEqual([]);
     });
 
     test("answers of InfluxDB are recorded, replayed, and replayed live", async () => {
