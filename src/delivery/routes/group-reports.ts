@@ -10,7 +10,7 @@ import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { RoutesContext } from "./context.ts";
 import { DROPPED, FIRING, type GroupEntry, isOpen } from "./group-entry.ts";
 import { type GroupFlusher, ROUNDING_MS } from "./group-flusher.ts";
-import { isRepeated, planOf } from "./group-plan.ts";
+import { isRepeated, isUndelivered, planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import {
   alertsOf,
@@ -35,6 +35,8 @@ export interface GroupOutlook {
   readonly isNews: boolean;
   readonly mutedBy: Explanation | undefined;
   readonly failure: GroupRecord["failure"];
+  /** The receiver has reported that the last message did not arrive. */
+  readonly isUndelivered: boolean;
   /** The last message, if it had the alert as firing. */
   readonly sentMs: number | undefined;
   readonly nextMs: number | undefined;
@@ -115,7 +117,8 @@ export class GroupReports {
         : alert.changedMs <= flushMs - groupIntervalMs);
     const sentMs =
       flags === FIRING || flags === (FIRING | DROPPED) ? record.entry.sentMs : undefined;
-    const known = { handler, mutedBy, sentMs, failure: record.failure };
+    const isLost = alert.isFiring && isUndelivered(this.#context, record, planned);
+    const known = { handler, mutedBy, sentMs, failure: record.failure, isUndelivered: isLost };
     if (alert.isFiring && !planned.isNews)
       return {
         ...known,

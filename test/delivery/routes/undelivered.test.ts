@@ -29,6 +29,7 @@ test.each([
   const failure = { key: "CA1", topic, id, handler, sentAtMs, reason: "the call failed" };
   site.call(({ alerts }) => alerts.failures.report(failure));
   if (members === 1) expect(await site.request(`${path}/trace`)).toContain("the call failed");
+  expect(await site.request(`${path}/trace`)).toContain("the message or call was not delivered");
   if (isAcknowledged)
     await site.request("alerts/acks", { alerts: [{ topic, event: id }], user: "anna" });
   await site.until(290);
