@@ -105,6 +105,8 @@ const BETTER = {
   "times the peer's queries": "less",
   "KB written per alert": "less",
   "equal alerts": "any",
+  samples: "any",
+  "samples, peer": "any",
   "% of a core, idle member": "less",
   "% of a core, busiest member": "less",
   "% of a core, all members": "less",

@@ -40,6 +40,7 @@ import { AGENT_OVERLOAD_BENCHES } from "./overload/bench-agents.ts";
 import { ALERT_LIFE_BENCH } from "./peers/bench-alert-life.ts";
 import { KAFKA_MEMBERS_BENCH } from "./peers/bench-kafka-members.ts";
 import { LIVE_FLEET_BENCH } from "./peers/bench-live-fleet.ts";
+import { RECORDING_BENCH } from "./peers/bench-recording.ts";
 import { UPSTREAM_BENCH } from "./peers/bench-upstream.ts";
 import { VMALERT_BENCH, VMALERT_VARIANTS } from "./peers/bench-vmalert.ts";
 import { PEER_ARGUMENTS, peerVersions, usePeers } from "./peers/programs.ts";
@@ -76,6 +77,7 @@ const SUITES = {
     ALERT_LIFE_BENCH,
     ...STORM_BENCHES,
     VMALERT_BENCH,
+    RECORDING_BENCH,
     KAFKA_MEMBERS_BENCH,
   ],
 } as const;

@@ -31,10 +31,21 @@ export const PrometheusRule = named("PrometheusRule", {
 });
 export type PrometheusRule = Static<typeof PrometheusRule>;
 
+export const PrometheusRecordingRule = named("PrometheusRecordingRule", {
+  name: string(),
+  query: string(),
+  labels: map(string()),
+  health: oneOf(["unknown", "ok", "err"]),
+  lastError: optional(string()),
+  ...evaluated,
+  type: Type.Literal("recording"),
+});
+export type PrometheusRecordingRule = Static<typeof PrometheusRecordingRule>;
+
 export const RuleGroup = named("RuleGroup", {
   name: string(),
   file: string(),
-  rules: list(PrometheusRule),
+  rules: list(Type.Union([PrometheusRule, PrometheusRecordingRule])),
   interval: number(),
   limit: integer(),
   ...evaluated,
@@ -50,6 +61,8 @@ export const RuleSettings = named("RuleSettings", {
   "vlogs-eval-delay": optional(number("In seconds.")),
   "critical-severities": list(string()),
   "info-severities": list(string()),
+  "record-rules": optional(list(string(), "The types of servers whose recording rules run.")),
+  upgrading: optional(boolean("Recording rules wait until every member is upgraded.")),
 });
 export type RuleSettings = Static<typeof RuleSettings>;
 
@@ -63,9 +76,7 @@ export const endpoints = {
     summary:
       "Lists the rules that query Prometheus, organized by rule group. Each rule includes its alerts.",
     query: query({
-      type: string(
-        "The type of rules to return: `alert` or `record`. Kapacitor has no recording rules, so `record` selects nothing.",
-      ),
+      type: string("The type of rules to return: `alert` or `record`."),
       "rule_name[]": list(string(), "Only rules with these names."),
       "rule_group[]": list(string(), "Only groups with these names."),
       "file[]": list(string(), "Only groups from these files."),

@@ -29,7 +29,6 @@ import type { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { STARTUP_WAIT_MS } from "#ownership/limits.ts";
-import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { canConnect } from "./adapters/can-connect.ts";
 import { streamRules } from "./adapters/stream-rules.ts";
 import { clusterStatistics } from "./cluster/cluster-statistics.ts";
@@ -49,6 +48,7 @@ import { openClickListeners } from "./start/chat.ts";
 import type { ReloadStatus } from "./start/doctor.ts";
 import { openDoctor } from "./start/doctor.ts";
 import { loadUserFunctions } from "./start/engine.ts";
+import { reloadAfterUpgrade } from "./start/recording.ts";
 import { openSelfMonitoring } from "./start/self-monitoring.ts";
 import type { Subscribing } from "./start/subscriptions.ts";
 import { openSubscriptions } from "./start/subscriptions.ts";
@@ -166,6 +166,7 @@ export async function wire(
   const scrapers = await openScrapers(base.overrides, inputParts, closers);
   for (const input of [udp, inputs, scrapers]) registry.statistics.push(() => input.statistics());
   const load = openLoad(base, tasks, closers);
+  reloadAfterUpgrade(membership, tasks.ruleSettings, () => void load?.run());
   const readiness = new ReadyProbe({
     membership,
     // A rollout swaps the second Alertmanager only when the first replacement is ready.
@@ -282,7 +283,7 @@ function recallAlerts({ log }: Base, { alerts, history }: Alerting): void {
 
 function openLoad(
   { config }: Base,
-  { definitions, transactions }: Tasks,
+  { definitions, ruleSettings, transactions }: Tasks,
   closers: Closers,
 ): LoadDirectory | undefined {
   const log = definitions.log.with({ service: "load" });
@@ -297,7 +298,9 @@ function openLoad(
       ...definitions,
       log,
       exclusively: (work) => transactions.exclusively(work),
-      ruleSettings: ruleSettingsOf(config),
+      get ruleSettings() {
+        return ruleSettings();
+      },
       alertmanagerFile: config.load["alertmanager-file"],
     },
     config.load.dir,

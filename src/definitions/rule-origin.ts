@@ -31,6 +31,6 @@ export function becomesRule(before: Definition | undefined, after: Definition): 
 }
 
 function ruleFileInScript(script: string): string {
-  if (!script.includes("|queryProm(")) return "";
+  if (!/\|(?:query|record)Prom\(/.test(script)) return "";
   return /^[ \t]*\.group\(.*, '(.*)'\)$/m.exec(script)?.[1] ?? "";
 }

@@ -142,7 +142,7 @@ export interface QueryStatus {
   readonly doubtfulUntilMs?: number;
   /** True if the result is complete, so that alerts of missing series can be resolved. */
   readonly isWhole: boolean;
-  /** True if the database has just come back, so that it may lack series without knowing it. */
+  /** True if the database may lack series without knowing it, after an outage or a failed recording. */
   readonly isWarmingUp?: boolean;
   /** The columns of an SQL result, including those that are NULL in every row. */
   readonly columns?: ReadonlySet<string>;

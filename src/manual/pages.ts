@@ -65,6 +65,7 @@ import queryPage from "../../docs/nodes/query.md" with { type: "text" };
 import queryFluxPage from "../../docs/nodes/query-flux.md" with { type: "text" };
 import queryPromPage from "../../docs/nodes/query-prom.md" with { type: "text" };
 import querySqlPage from "../../docs/nodes/query-sql.md" with { type: "text" };
+import recordPromPage from "../../docs/nodes/record-prom.md" with { type: "text" };
 import samplePage from "../../docs/nodes/sample.md" with { type: "text" };
 import shiftPage from "../../docs/nodes/shift.md" with { type: "text" };
 import sideloadPage from "../../docs/nodes/sideload.md" with { type: "text" };
@@ -88,6 +89,7 @@ import publicRulesPage from "../../docs/public-rules.md" with { type: "text" };
 import readmePage from "../../docs/README.md" with { type: "text" };
 import readinessPage from "../../docs/readiness.md" with { type: "text" };
 import recipesPage from "../../docs/recipes.md" with { type: "text" };
+import recordingRulesPage from "../../docs/recording-rules.md" with { type: "text" };
 import rotasPage from "../../docs/rotas.md" with { type: "text" };
 import selfMonitoringPage from "../../docs/self-monitoring.md" with { type: "text" };
 import silencesPage from "../../docs/silences.md" with { type: "text" };
@@ -162,6 +164,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["nodes/query-flux.md", queryFluxPage],
   ["nodes/query-prom.md", queryPromPage],
   ["nodes/query-sql.md", querySqlPage],
+  ["nodes/record-prom.md", recordPromPage],
   ["nodes/sample.md", samplePage],
   ["nodes/shift.md", shiftPage],
   ["nodes/sideload.md", sideloadPage],
@@ -185,6 +188,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["README.md", readmePage],
   ["readiness.md", readinessPage],
   ["recipes.md", recipesPage],
+  ["recording-rules.md", recordingRulesPage],
   ["rotas.md", rotasPage],
   ["self-monitoring.md", selfMonitoringPage],
   ["silences.md", silencesPage],

@@ -7,7 +7,7 @@ import type { QueryAdvice } from "./promql/advisories.ts";
 import type { SuggestionCache } from "./suggestions/suggestion-cache.ts";
 
 export interface RuleFeature {
-  readonly ruleSettings: RuleSettings;
+  ruleSettings(): RuleSettings;
   /** Lint warnings for a task on this member. */
   readonly advice: (task: StoredTask) => Promise<readonly string[]>;
   /** Compares the PromQL and InfluxQL of these tasks with the data of their sources. */

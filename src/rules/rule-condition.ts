@@ -3,6 +3,7 @@
 import { LEVEL_NAMES } from "#alert/level.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { Calls } from "#engine/calls.ts";
+import { recordingGroupsOf } from "#engine/prometheus/recording-group.ts";
 import { formatTickDuration } from "#lib/duration.ts";
 import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 import { ancestorsOf } from "#tick/environment.ts";
@@ -12,10 +13,15 @@ const LENGTH_MAX = 300;
 /** What a rule with a templated severity adds to its condition, to choose the level. */
 const BY_SEVERITY = /(?:^| AND )"severity" [=!]~ \/\(\?i\).*\/$/;
 
-/** Empty for a task without an alert node. */
+/** Empty for a task without an alert node or recording rules. */
 export function conditionOf(nodes: readonly NodeDefinition[]): string {
   const alerts = nodes.filter(({ type }) => type.method === "alert");
-  const text = [...new Set(alerts.map(conditionOfAlert))].join("; ").replaceAll(/\s+/g, " ").trim();
+  const metrics = recordingGroupsOf(nodes).flatMap(({ rules }) => rules.map(({ name }) => name));
+  const records = metrics.length > 0 ? [`records ${[...new Set(metrics)].join(", ")}`] : [];
+  const text = [...new Set(alerts.map(conditionOfAlert)), ...records]
+    .join("; ")
+    .replaceAll(/\s+/g, " ")
+    .trim();
   return text.length > LENGTH_MAX ? `${text.slice(0, LENGTH_MAX).toWellFormed()}…` : text;
 }
 

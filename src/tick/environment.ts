@@ -232,9 +232,9 @@ export interface ScriptResult {
 export interface TeamGrants {
   /** Returns why the team cannot query the `[[sql]]` entry, or `undefined`. */
   sqlError(database: string, team: string): string | undefined;
-  /** Returns why the team cannot query the `[[prometheus]]` entry of this query, or `undefined`. */
+  /** Returns why the team cannot run or record this query on its `[[prometheus]]` entry. */
   promError(
-    query: { readonly cluster: string; readonly text: string },
+    query: { readonly cluster: string; readonly text: string; readonly records?: boolean },
     team: string,
   ): string | undefined;
 }

@@ -21,6 +21,7 @@ import {
   splitIssues,
 } from "#health/checks/partitions.ts";
 import { failingHandlerIssues, omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
+import { recordingWriteIssues } from "#health/checks/recording-writes.ts";
 import { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import { RotaCheck } from "#health/checks/rotas.ts";
 import { silentMemberIssues } from "#health/checks/silent-member.ts";
@@ -68,6 +69,7 @@ export const PROBLEMS = {
     ),
   chatButtons: () => chatButtonIssues([{ name: "Slack", problem: "refused" }], SELF.name),
   combiningRules: () => combiningIssues(new Map([["sum", "it combines partitions"]])),
+  recordingWrites: () => recordingWriteIssues([{ entry: "main", problem: "refused" }]),
   unreadableData: () => unreadableDataIssues(["silences/1"], SELF.name),
   dailySummary: () => [recorded("rule", "unreached:summary")],
   expiringCertificates: () => [

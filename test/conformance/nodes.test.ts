@@ -58,6 +58,7 @@ const CALLS: Readonly<Record<string, string | null>> = {
   queryFlux: null,
   queryProm: null,
   querySQL: null,
+  recordProm: null,
   sample: "|sample(1)",
   shift: "|shift(1s)",
   sideload: "|sideload().source('file:///x').order('f').field('x', 1)",
@@ -219,7 +220,7 @@ const FILTERED_CALLS: Readonly<Record<string, readonly string[]>> = {
 /** These are sources, end a branch, or emit on a timer. */
 const NEVER_BETWEEN = [
   ...["batch", "query", "queryFlux", "queryProm", "querySQL", "stream"],
-  ...["influxDBOut", "kapacitorLoopback", "noop", "stats"],
+  ...["influxDBOut", "kapacitorLoopback", "noop", "recordProm", "stats"],
 ];
 
 /** A join waits for each group, and these calls cannot tell the group of a filtered point. */

@@ -350,6 +350,7 @@ const WITHOUT_RESTART: readonly string[] = [
   "queryFlux",
   "queryProm",
   "querySQL",
+  "recordProm",
   "sideload",
   "stream",
   "swarmAutoscale",

@@ -8,7 +8,7 @@ import { SeededRandom } from "#lib/random.ts";
 import { missingProgram } from "#scripts/lab/real-server.ts";
 import { stepsOf } from "./session.ts";
 
-const FILES = ["slo-records.yml", "alerts/rules/slo.yml"];
+const FILES = ["alerts/rules/slo-records.yml", "alerts/rules/slo.yml"];
 /** In minutes, like all times here. */
 const [HOUR, BEGIN] = [60, 3 * 24 * 60];
 

@@ -242,6 +242,14 @@ export function rejectionOf(error: unknown): string | undefined {
   return cause.message.slice(`${cause.status}: `.length);
 }
 
+/** True if the store has rejected a write for a duplicate or out-of-order sample. */
+export function isConflict(error: unknown): boolean {
+  const cause = error instanceof Error ? error.cause : undefined;
+  // Thanos responds with 409, and Prometheus and Mimir with 400.
+  if (cause instanceof ResponseError && cause.status === 409) return true;
+  return /out.of.order|duplicate.(?:sample|timestamp)/i.test(rejectionOf(error) ?? "");
+}
+
 async function readResponse(
   response: Response,
   take: TakeSeries,

@@ -49,7 +49,15 @@ const fields = {
     doc: "URL for links in alerts. Rules use it as `$externalURL` and as the base of `generatorURL`. If it is empty, `url` is used. For Loki, set it to the address of Grafana.",
   }),
   "remote-write-url": text("", {
-    doc: "Remote write endpoint that receives the series `ALERTS`, such as http://localhost:9090/api/v1/write.",
+    doc: "Remote write endpoint that receives the series `ALERTS` and those of recording rules, such as http://localhost:9090/api/v1/write.",
+  }),
+  "record-rules": flag(false, {
+    later: true,
+    doc: "Run the recording rules of rule files, and write their series to `remote-write-url`. Leave it off if Prometheus runs the same rules.",
+  }),
+  "record-teams": texts([], {
+    later: true,
+    doc: "Teams that may define recording rules. Such a team can write any series to this server.",
   }),
   ...tlsClientFields,
 };
@@ -98,6 +106,8 @@ function* each(element: PrometheusConfig): Generator<Problem, void> {
     if (element[key] !== "" && !isWebAddress(element[key]))
       yield { text: `${of}: ${key}: ${invalidUrl(element[key])}`, key };
   }
+  if (element["record-rules"] && element["remote-write-url"] === "")
+    yield { text: `${of}: record-rules needs remote-write-url`, key: "record-rules" };
   const problem = keyPairProblem(element);
   if (problem !== undefined) yield { text: `${of}: ${problem}`, key: "ssl-cert" };
   for (const [name, value] of Object.entries(element.headers))

@@ -29,7 +29,6 @@ import { kafkaAdvisories } from "#rules/lint/kafka-hints.ts";
 import { queryError, sourceAdvisories } from "#rules/lint/query-hints.ts";
 import { sourceSettingAdvisories } from "#rules/lint/source-settings.ts";
 import { taskHints } from "#rules/lint/task-hints.ts";
-import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { SuggestionCache } from "#rules/suggestions/suggestion-cache.ts";
 import { pingInflux } from "../adapters/ping-influx.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
@@ -163,7 +162,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     openAlerts: tasks.openAlerts,
     orphans: tasks.orphans,
     acceptedLosses: tasks.acceptedLosses,
-    ruleSettings: ruleSettingsOf(config),
+    ruleSettings: tasks.ruleSettings,
     receivedAlerts: tasks.receivedAlerts,
     checkIns: tasks.checkIns,
     records: parts.member.shared,

@@ -19,7 +19,7 @@ export const batch = defineNode({
     fieldArgument: "none",
     sets: "unknown",
   },
-  onlyChildren: ["query", "queryFlux", "queryProm", "querySQL", "stats", "deadman"],
+  onlyChildren: ["query", "queryFlux", "queryProm", "querySQL", "recordProm", "stats", "deadman"],
   doc: "The first node of a batch task, which queries a database on a schedule.",
   options: () => undefined,
   needs: (_options, below) => below,

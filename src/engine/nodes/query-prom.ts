@@ -7,7 +7,6 @@
  */
 
 import { logStoreOf, rangeMsOf } from "#domain/languages/log-queries.ts";
-import { hash52 } from "#lib/hash.ts";
 import { type DurationNs, neg, toFloat } from "#lib/int64.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import type { Point } from "#model/point.ts";
@@ -29,6 +28,7 @@ import type {
 } from "../io-ports.ts";
 import { logRowCounts } from "../missed-periods/row-counts.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
+import { alignedAt, groupShiftMs } from "../prometheus/group-times.ts";
 import {
   LabelTemplates,
   type LabelTemplatesSpec,
@@ -42,6 +42,7 @@ import {
   tenantErrorForTeam,
 } from "../prometheus/query-source.ts";
 import { RangeResults } from "../prometheus/range-results.ts";
+import type { Recorder } from "../prometheus/recording-group.ts";
 import { evaluationRow } from "../prometheus/rule-report.ts";
 import { queryAbove, ruleGroupOf } from "../prometheus/script-rules.ts";
 import type { PromSample } from "../prometheus/template-functions.ts";
@@ -137,33 +138,26 @@ export const queryProm = defineNode<Options>({
   },
 });
 
-/**
- * As in Prometheus, a hash of its names gives a group its time within the interval, so that the
- * queries of many groups do not wait for each other. All members compute the same time.
- */
 function withGroupShift(options: Options): Options {
   const { group, schedule } = options;
-  const seconds = Math.floor(toFloat(schedule.every) / (1000 * MS));
-  if (group === undefined || seconds < 1 || schedule.shiftMs !== undefined) return options;
-  return {
-    ...options,
-    schedule: { ...schedule, shiftMs: 1000 * (hash52(JSON.stringify(group)) % seconds) },
-  };
+  if (group === undefined || schedule.every < 1000 * MS || schedule.shiftMs !== undefined)
+    return options;
+  return { ...options, schedule: { ...schedule, shiftMs: groupShiftMs(group, schedule.every) } };
 }
 
 function runnerOf(
   options: Options,
   context: NodeContext,
 ): { readonly runner: BatchRunner; readonly labelled?: LabelledBatches } {
-  const { queries } = context.services;
+  const { queries, recorder } = context.services;
   const { labels, annotations } = options.texts;
   if (labels.length === 0 && annotations.length === 0)
-    return { runner: new BatchRunner(planOf(options, queries), context) };
+    return { runner: new BatchRunner(planOf(options, queries, { recorder }), context) };
   const texts = textsIn(options, context);
   const names = annotations.map(([name]) => name);
   const labelled = new LabelledBatches(context, texts, names);
   return {
-    runner: new BatchRunner(planOf(options, queries, { texts }), context, labelled),
+    runner: new BatchRunner(planOf(options, queries, { texts, recorder }), context, labelled),
     labelled,
   };
 }
@@ -224,19 +218,6 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
   };
 }
 
-/** A tick comes `offset` after the time for which it evaluates the query. */
-function alignedAt(
-  schedule: ScheduleSpec,
-  at: DurationNs | undefined,
-  offset: DurationNs,
-): ScheduleSpec {
-  if (at === undefined) return schedule;
-  const everyMs = toFloat(schedule.every) / MS;
-  if (!schedule.align || everyMs <= 0) throw new Error("'alignAt' needs 'every' and 'align'");
-  const shiftMs = Math.round((toFloat(at) + toFloat(offset)) / MS) % everyMs;
-  return { ...schedule, shiftMs: (shiftMs + everyMs) % everyMs };
-}
-
 function readSteps(
   period: DurationNs | undefined,
   step: DurationNs | undefined,
@@ -271,11 +252,17 @@ export function promRecordingPlan(
   return { ...planOf(options, queries, { open: past }), offset };
 }
 
-/** With `texts`, the plan also runs the queries in label and annotation templates. */
+interface PlanParts {
+  /** With these, the plan also runs the queries in label and annotation templates. */
+  readonly texts?: LabelTemplates;
+  readonly open?: OpenPromQuery;
+  readonly recorder?: Recorder | undefined;
+}
+
 function planOf(
   options: Options,
   queries: BatchSource,
-  { texts, open = queries.prom(options) }: { texts?: LabelTemplates; open?: OpenPromQuery } = {},
+  { texts, recorder, open = queries.prom(options) }: PlanParts,
 ): BatchPlan {
   const { schedule, byName, catchesUp, offset, steps, text } = options;
   const minusOffset = neg(options.offset);
@@ -298,7 +285,9 @@ function planOf(
           }
           const taken = afterIdentity(byName ? take : distinct(take), options, queries);
           const ask = texts?.hasQueries ? withTemplateQueries(open, texts, options, queries) : open;
+          const mayLackSeries = recorder?.mayLackSeries(text, time.ms);
           end = await ask.run(range, taken, signal);
+          if (end && mayLackSeries) end = { ...end, isWarmingUp: true };
         },
         tmax: () => time,
         end: () => (end === undefined ? undefined : { ...end, ...time }),

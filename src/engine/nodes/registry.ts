@@ -28,6 +28,7 @@ import { query } from "./query.ts";
 import { queryFlux } from "./query-flux.ts";
 import { queryProm } from "./query-prom.ts";
 import { querySql } from "./query-sql.ts";
+import { recordProm } from "./record-prom.ts";
 import { sample } from "./sample.ts";
 import { shift } from "./shift.ts";
 import { sideload } from "./sideload.ts";
@@ -68,6 +69,7 @@ const NODES: readonly AnyNodeSpec[] = [
   queryFlux,
   queryProm,
   querySql,
+  recordProm,
   sample,
   shift,
   sideload,

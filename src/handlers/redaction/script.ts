@@ -101,7 +101,8 @@ function redactLiterals(script: string, secretVars: Set<string>, style: Redactio
       else if (isSecret || (further && style[further])) secretVars.add(word);
       return token;
     }
-    const opened = word === "queryProm" ? QUERY_SECRETS : optionSecrecy(word.toLowerCase());
+    const isProm = word === "queryProm" || word === "recordProm";
+    const opened = isProm ? QUERY_SECRETS : optionSecrecy(word.toLowerCase());
     if (opened.size > 0 || word === "alert") options = opened;
     const option = word.replace(/(?<=[a-z]{2})[A-Z]/g, "-$&").toLowerCase();
     inSecret = isSecretName(word) || options.get(option) === "secret" || secretVars.has(word);

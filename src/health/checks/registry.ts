@@ -23,6 +23,7 @@ import {
   missedRecipients,
   unconfiguredHandlers,
 } from "./receivers.ts";
+import { recordingWrites } from "./recording-writes.ts";
 import { rejectedAlerts, rejectedEmails, rejectedWrites } from "./rejected-writes.ts";
 import { rotas } from "./rotas.ts";
 import { lostInputs, silentInputs, unusableInputs } from "./rule-inputs.ts";
@@ -77,6 +78,7 @@ export const HEALTH_CHECKS = {
   lostInputs,
   splitSenders,
   doubledSenders,
+  recordingWrites,
 };
 
 export type HealthCheckName = keyof typeof HEALTH_CHECKS;

@@ -2,15 +2,26 @@
  * Prometheus' `/api/v1/rules` and `/api/v1/alerts`, so that Grafana and other tools can show these
  * rules.
  *
- * Every alert node downstream of a `queryProm` counts as a rule. The state of a task that runs on
- * another member is fetched from there.
+ * Every alert node downstream of a `queryProm` counts as a rule, as does each recording rule. The
+ * state of a task that runs on another member is fetched from there.
  */
 
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { INFO } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
-import type { PrometheusAlert as Alert, PrometheusRule, RuleGroup } from "#api/prometheus.ts";
+import type {
+  PrometheusAlert as Alert,
+  PrometheusRecordingRule,
+  PrometheusRule,
+  RuleGroup,
+} from "#api/prometheus.ts";
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
+import {
+  hasRecordingRules,
+  type RecordingGroup,
+  recordingGroupsOf,
+  recordingRow,
+} from "#engine/prometheus/recording-group.ts";
 import { type ActiveAlert, type Evaluation, WHOLE_TASK } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import { SECOND } from "#lib/duration.ts";
@@ -37,7 +48,9 @@ export const prometheusRules = [
       const wanted = query[`${key}[]`] ?? [];
       return wanted.length === 0 || wanted.includes(value);
     };
-    const rules = type === "record" ? [] : await rulesOf(services);
+    const rules = (await rulesOf(services)).filter(
+      ({ isRecording }) => type !== (isRecording ? "alert" : "record"),
+    );
     const hasAlerts = !query.exclude_alerts;
     const groups = new Map<string, Rule[]>();
     for (const rule of rules) {
@@ -56,7 +69,7 @@ export const prometheusRules = [
     const posted = states.filter(isPosted).map(postedAlertOf);
     return success({ alerts: [...rules.flatMap(({ alerts }) => alerts), ...posted] });
   }),
-  route("GET /prometheus/rule-settings", (_, { ruleSettings }) => ruleSettings),
+  route("GET /prometheus/rule-settings", (_, { ruleSettings }) => ruleSettings()),
   route("GET /api/v1/status/buildinfo", (_, { version }) =>
     success({ version: version.api, revision: version.build }),
   ),
@@ -65,7 +78,11 @@ export const prometheusRules = [
 /** How many tasks' states are fetched concurrently. */
 const TASK_CONCURRENCY = 16;
 
-interface Rule extends ScriptRule {
+interface ListedRule extends ScriptRule {
+  readonly isRecording?: boolean;
+}
+
+interface Rule extends ListedRule {
   readonly evaluation: Evaluation | undefined;
   /** Why the query or a later step has failed, or "". */
   readonly error: string;
@@ -81,7 +98,11 @@ function groupOf(rules: readonly Rule[], hasAlerts: boolean): Sent<RuleGroup> {
   return {
     name: first?.group ?? "",
     file: first?.file ?? "",
-    rules: rules.map((rule) => ruleOf(rule, hasAlerts)),
+    // Recording rules come first, as in most files. The order between the two kinds is not stored.
+    rules: [
+      ...rules.filter((rule) => rule.isRecording).map(recordingRuleOf),
+      ...rules.filter((rule) => !rule.isRecording).map((rule) => ruleOf(rule, hasAlerts)),
+    ],
     interval: Number(first?.every ?? 0) / SECOND,
     limit: first?.limit ?? 0,
     evaluationTime: evaluations.reduce((sum, { seconds }) => sum + seconds, 0),
@@ -90,7 +111,7 @@ function groupOf(rules: readonly Rule[], hasAlerts: boolean): Sent<RuleGroup> {
 }
 
 function ruleOf(rule: Rule, hasAlerts: boolean): Sent<PrometheusRule> {
-  const { name, query, labels, annotations, alerts, evaluation, error } = rule;
+  const { name, query, labels, annotations, alerts } = rule;
   const isFiring = alerts.some(({ state }) => state === "firing");
   return {
     state: isFiring ? "firing" : alerts.length > 0 ? "pending" : "inactive",
@@ -101,11 +122,25 @@ function ruleOf(rule: Rule, hasAlerts: boolean): Sent<PrometheusRule> {
     labels: Object.fromEntries(labels),
     annotations: Object.fromEntries(annotations),
     alerts: hasAlerts ? alerts : undefined,
+    ...healthOf(rule),
+    type: "alerting",
+  };
+}
+
+function recordingRuleOf(rule: Rule): Sent<PrometheusRecordingRule> {
+  const { name, query, labels } = rule;
+  return { name, query, labels: Object.fromEntries(labels), ...healthOf(rule), type: "recording" };
+}
+
+function healthOf({
+  evaluation,
+  error,
+}: Rule): Omit<Sent<PrometheusRecordingRule>, "name" | "query" | "labels" | "type"> {
+  return {
     health: error !== "" ? "err" : evaluation === undefined ? "unknown" : "ok",
     lastError: error || undefined,
     evaluationTime: evaluation?.seconds ?? 0,
     lastEvaluation: timeOf(evaluation),
-    type: "alerting",
   };
 }
 
@@ -121,7 +156,9 @@ async function rulesOf(services: Uses): Promise<readonly Rule[]> {
   const known = new Map<string, ParsedRules>();
   const rules: Rule[] = [];
   for (const all of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
-    const prometheusTasks = all.filter((task) => task.status === "enabled" && usesPromql(task));
+    const prometheusTasks = all.filter(
+      (task) => task.status === "enabled" && (usesPromql(task) || hasRecordingRules(task)),
+    );
     for (let i = 0; i < prometheusTasks.length; i += TASK_CONCURRENCY) {
       const batch: Promise<readonly Rule[]>[] = [];
       for (const task of prometheusTasks.slice(i, i + TASK_CONCURRENCY)) {
@@ -141,7 +178,7 @@ async function rulesOf(services: Uses): Promise<readonly Rule[]> {
 interface ParsedRules {
   readonly modified: string;
   readonly script: string;
-  readonly rules: readonly ScriptRule[];
+  readonly rules: readonly ListedRule[];
 }
 
 /**
@@ -151,7 +188,7 @@ const parsedRulesCache = new WeakMap<HttpServices["tasks"], ReadonlyMap<string, 
 
 async function rulesIn(
   task: StoredTask,
-  rules: readonly ScriptRule[],
+  rules: readonly ListedRule[],
   services: Uses,
 ): Promise<readonly Rule[]> {
   if (rules.length === 0) return [];
@@ -163,7 +200,11 @@ async function rulesIn(
     name: rule.name || task.id,
     group: rule.group || task.id,
     evaluation: report.evaluations.get(rule.queryNode),
-    error: errorOf(rule.queryNode) || errorOf(rule.alert) || taskError,
+    // The failure of a task is that of one of its recording rules, and leaves the others healthy.
+    error:
+      rule.isRecording && report.evaluations.has(rule.queryNode)
+        ? errorOf(rule.queryNode)
+        : errorOf(rule.queryNode) || errorOf(rule.alert) || taskError,
     alerts: (report.alerts.get(rule.alert) ?? []).map((alert) => alertOf(alert, rule)),
   }));
 }
@@ -177,10 +218,34 @@ function parseRules(
   if (known?.modified === modified && known.script === script) return known;
   try {
     const { nodes } = language.evaluate(script, language.parseVars(vars));
-    return { modified, script, rules: rulesOfScript(nodes) };
+    return {
+      modified,
+      script,
+      rules: [...recordingGroupsOf(nodes).flatMap(recordingRulesOf), ...rulesOfScript(nodes)],
+    };
   } catch {
     return { modified, script, rules: [] };
   }
+}
+
+function recordingRulesOf(recording: RecordingGroup): readonly ListedRule[] {
+  const { every, file, group, limit, node } = recording;
+  return recording.rules.map(({ name, text: query, labels }, i) => ({
+    isRecording: true,
+    name,
+    query,
+    labels,
+    every,
+    file,
+    group,
+    limit,
+    queryNode: recordingRow(node, i),
+    alert: node,
+    topic: "",
+    for: 0,
+    keepFiringFor: 0,
+    annotations: [],
+  }));
 }
 
 function alertOf({ tags, fields, level, since }: ActiveAlert, rule: ScriptRule): Alert {

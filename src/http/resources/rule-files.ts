@@ -94,7 +94,7 @@ export const ruleFiles = [
 
 function contextOf({ language, ruleSettings }: Uses): RuleContext {
   return {
-    settings: ruleSettings,
+    settings: ruleSettings(),
     nodesOf: (script) => language.evaluate(script, language.parseVars({})).nodes,
   };
 }

@@ -8,6 +8,7 @@ import { metricNamesIn, promqlSyntaxError, unknownMetricHint } from "#domain/lan
 import { argument, Calls } from "#engine/calls.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
 import { mayChangeTenant, querySourceOf } from "#engine/prometheus/query-source.ts";
+import { hasRecordingRules, recordingGroupsOf } from "#engine/prometheus/recording-group.ts";
 import { msOf } from "#engine/runtime/task-memory.ts";
 import { hasOptionalInput } from "#engine/status/rule-inputs.ts";
 import { RequestMemo } from "#lib/request-memo.ts";
@@ -99,7 +100,27 @@ export async function queryError(
     const error = await validate(query, database).catch(() => undefined);
     if (error !== undefined) return `invalid query: ${error}`;
   }
+  for (const { name, ...query } of recordingQueriesOf(environment, task)) {
+    const error = await validate(query, database).catch(() => undefined);
+    if (error !== undefined) return `invalid query in the recording rule ${name}: ${error}`;
+  }
   return undefined;
+}
+
+function recordingQueriesOf(
+  environment: TickEnvironment,
+  task: Script,
+): readonly (PromSpec & { readonly name: string })[] {
+  if (!hasRecordingRules(task)) return [];
+  try {
+    const given = { environment, vars: varValues(parseVars(task.vars)), isToRun: true };
+    return recordingGroupsOf(evaluateScript(task.script, given).nodes).flatMap(
+      ({ cluster, headers = [], params = [], rules }) =>
+        rules.map(({ name, text }) => ({ name, text, cluster, headers, params })),
+    );
+  } catch {
+    return [];
+  }
 }
 
 export async function queryHints(

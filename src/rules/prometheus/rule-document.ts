@@ -5,10 +5,12 @@ import { parseJson } from "#lib/formats/json.ts";
 import { patchYaml } from "#lib/formats/yaml-patch.ts";
 import { parseYamlSyntax, yamlLibrary } from "#lib/formats/yaml-syntax.ts";
 import { isRecord } from "#lib/is-record.ts";
+import type { WrittenRecordings } from "./recording-script.ts";
 import type { WrittenRule } from "./written-rule.ts";
 
 type Keys = Readonly<Record<string, unknown>>;
 type Rule = Pick<WrittenRule, "group" | "keys">;
+type Recordings = Pick<WrittenRecordings, "group" | "rules">;
 
 /** Other spellings, which would override or add to a new value of the key. */
 const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
@@ -64,6 +66,33 @@ export class RuleDocument {
 
   /** Appends a rule to its group, and the group to the file if it is new. */
   add({ group, keys }: Rule): void {
+    this.#listAt(this.#groupOf(group), "rules").add(this.#node(keys));
+  }
+
+  /** Replaces the recording rules of a group. Those that remain keep their comments. */
+  setRecordings(before: Recordings | undefined, after: Recordings): void {
+    const group = this.#groupOf(after.group);
+    if (before !== undefined) this.#update(group, before.group, after.group);
+    const list = this.#listAt(group, "rules");
+    const places = [...list.items.keys()].filter((at) => this.#mapAt(list, at).get("record"));
+    const old = Map.groupBy(
+      places.map((at, i) => ({ map: this.#mapAt(list, at), keys: before?.rules[i] ?? {} })),
+      ({ keys }) => keys["record"],
+    );
+    const nodes = after.rules.map((keys) => {
+      const same = old.get(keys["record"])?.shift();
+      if (same !== undefined) this.#update(same.map, same.keys, keys);
+      return same?.map ?? this.#node(keys);
+    });
+    // The last place takes all further rules. Without a place, they come first.
+    for (const [i, at] of [...places.entries()].reverse())
+      list.items.splice(at, 1, ...nodes.splice(i));
+    list.items.unshift(...nodes);
+    const at = this.#groupList?.items.indexOf(group) ?? -1;
+    if (list.items.length === 0 && at >= 0) this.#groupList?.items.splice(at, 1);
+  }
+
+  #groupOf(group: Rule["group"]): YAMLMap {
     const [first] = this.#documents as [Document];
     if (!this.#yaml.isMap(first.contents)) first.contents = first.createNode({});
     this.#groupList ??= this.#listAt(first.contents as YAMLMap, "groups");
@@ -73,7 +102,7 @@ export class RuleDocument {
       this.#groups.set(group.name, map);
       this.#groupList.add(map);
     }
-    this.#listAt(map, "rules").add(this.#node(keys));
+    return map;
   }
 
   /** Call it last, because it changes the positions. A group without rules is removed too. */

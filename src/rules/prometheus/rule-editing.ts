@@ -5,8 +5,10 @@
 
 import type { RuleKeys } from "#api/rule-files.ts";
 import type { TextFile } from "#definitions/kind.ts";
+import { hasRecordingRules } from "#engine/prometheus/recording-group.ts";
+import { writtenRecordingsOf } from "./recording-script.ts";
 import { RuleDocument } from "./rule-document.ts";
-import { type RuleTask, ruleTasksOf } from "./rule-tasks.ts";
+import { type RuleTask, type RuleTasks, ruleTasksOf } from "./rule-tasks.ts";
 import { type RuleContext, type WrittenRule, writtenRuleOf } from "./written-rule.ts";
 
 export const ruleFileNamed = (stem: string, content: string): TextFile => ({
@@ -94,12 +96,65 @@ export interface RuleUpdate extends Omit<RuleChange, "script"> {
   readonly script?: string | undefined;
 }
 
-/** Like `writeTasks`, and also removes rules. A file that has no rules left has no `text`. */
+interface UpdatedFile<T> {
+  /** Absent if the file has no rules left. */
+  readonly text: string | undefined;
+  readonly written: readonly T[];
+}
+
+/** Like `writeTasks`, and also removes rules, and writes recording rules. */
 export function updateRuleFile<T extends RuleUpdate>(
   file: TextFile,
   updates: readonly T[],
   context: RuleContext,
-): { readonly text: string | undefined; readonly written: readonly T[] } {
+): UpdatedFile<T> {
+  const { alerting = [], recording = [] } = Object.groupBy(updates, ({ before, script }) =>
+    hasRecordingRules({ script: script ?? before ?? "" }) ? "recording" : "alerting",
+  );
+  let { text, written } = updateAlertingRules(file, alerting, context);
+  for (const update of recording) {
+    const next = withRecordings({ ...file, content: text ?? "" }, update, context);
+    if (next !== undefined) [text, written] = [next.text, [...written, update]];
+  }
+  return { text, written };
+}
+
+/** Returns `undefined` unless the result gives the script, and the other rules are unchanged. */
+function withRecordings(
+  file: TextFile,
+  { before, script }: RuleUpdate,
+  context: RuleContext,
+): { readonly text: string | undefined } | undefined {
+  const [old, wanted] = [before, script].map((one) => writtenRecordingsOf(one ?? "", context));
+  const after = script === undefined ? old && { ...old, rules: [] } : wanted;
+  if (after?.file !== file.stem || !isRuleFileName(after.file)) return undefined;
+  try {
+    const document = new RuleDocument(file.content);
+    document.setRecordings(old, after);
+    document.detachAliases();
+    const text = document.toString();
+    const was = ruleTasksOf(file, context.settings);
+    const now = ruleTasksOf({ ...file, content: text }, context.settings);
+    const isOther = (task: RuleTask): boolean =>
+      writtenRecordingsOf(task.script, context)?.group.name !== after.group.name;
+    const isWritten = now.recordings.find((task) => !isOther(task))?.script === script;
+    const othersOf = ({ tasks, recordings }: RuleTasks) => [
+      ...tasks,
+      ...recordings.filter(isOther),
+    ];
+    if (!isWritten || !haveSameScripts(othersOf(was), othersOf(now))) return undefined;
+    return { text: now.tasks.length + now.recorded.length === 0 ? undefined : text };
+  } catch {
+    // For example, a script has a duration that is too precise for a rule file.
+    return undefined;
+  }
+}
+
+function updateAlertingRules<T extends RuleUpdate>(
+  file: TextFile,
+  updates: readonly T[],
+  context: RuleContext,
+): UpdatedFile<T> {
   const removals = new Set(updates.filter(({ script }) => script === undefined));
   const ruleOf = (script = ""): WrittenRule | undefined => writtenRuleOf(script, context);
   const unpaired = new Map([...removals].map((one) => [one, ruleOf(one.before)]));

@@ -43,10 +43,12 @@ export interface AlertingRule extends VmalertSettings {
   readonly annotations: ReadonlyMap<string, string>;
 }
 
+export type RecordingRule = Omit<AlertingRule, "for" | "keepFiringFor" | "annotations">;
+
 export interface RuleFile {
   readonly rules: readonly AlertingRule[];
-  /** Names of recording rules. */
-  readonly recorded: readonly string[];
+  /** The recording rules of each group that has any. */
+  readonly recorded: readonly (readonly [RecordingRule, ...RecordingRule[]])[];
   /** Notes about ignored parts of the file, with their positions. */
   readonly notes: readonly string[];
 }
@@ -92,7 +94,7 @@ class RuleFileParser {
   readonly errors: LineError[] = [];
   readonly #path: string;
   readonly #rules: AlertingRule[] = [];
-  readonly #recorded: string[] = [];
+  readonly #recorded = new Map<GroupSettings, [RecordingRule, ...RecordingRule[]]>();
   readonly #notes: string[] = [];
 
   constructor(path: string) {
@@ -104,11 +106,19 @@ class RuleFileParser {
       for (const tree of parseYamlTrees(text)) this.#try(() => this.#document(tree));
     });
     // Nothing marks Loki's files, and some of their queries are also valid PromQL.
-    const isLoki = this.#rules.some(({ expr, store }) => !store && logStoreOf(expr) === "loki");
-    const rules = this.#rules.map((rule) =>
-      isLoki ? { ...rule, store: rule.store ?? "loki" } : rule,
+    const isLogQl = ({ expr, store }: AlertingRule | RecordingRule): boolean =>
+      !store && logStoreOf(expr) === "loki";
+    const isLoki = this.#rules.some(isLogQl);
+    const inLoki = <T extends GroupSettings>(rule: T): T => ({
+      ...rule,
+      store: rule.store ?? "loki",
+    });
+    const recorded = [...this.#recorded.values()].map(([first, ...rest]) =>
+      isLoki || [first, ...rest].some(isLogQl)
+        ? ([inLoki(first), ...rest] as const)
+        : ([first, ...rest] as const),
     );
-    return { rules, recorded: this.#recorded, notes: this.#notes };
+    return { rules: isLoki ? this.#rules.map(inLoki) : this.#rules, recorded, notes: this.#notes };
   }
 
   /** Unwraps Kubernetes objects and their lists. */
@@ -161,7 +171,7 @@ class RuleFileParser {
       params: [...paramsOf(group.get("params")), ...thanosParams(group)],
       store: GROUP_TYPES.get(textIn(group, "type")),
     };
-    // Each rule is a task of its own, so rules run concurrently whatever the value is.
+    // Whatever the value is, alerting rules run concurrently and recording rules in order.
     this.#count(group, "concurrency");
     const type = textIn(group, "type");
     if (type !== "" && !GROUP_TYPES.has(type)) {
@@ -189,9 +199,12 @@ class RuleFileParser {
     else this.#checkKeys(rule, [...RECORD_KEYS, "alert"], `recording rule ${name}`);
     const expr = textIn(rule, "expr");
     if (expr.trim() === "") throw new LineError(line, `${name} needs an expr`);
-    const labels = this.#texts(rule, "labels");
+    const labels = new Map([...shared, ...this.#texts(rule, "labels", record === "")]);
     if (record !== "") {
-      this.#recorded.push(name);
+      const recording = { ...settings, name, line, expr, labels };
+      const earlier = this.#recorded.get(settings);
+      if (earlier === undefined) this.#recorded.set(settings, [recording]);
+      else earlier.push(recording);
       return;
     }
     this.#rules.push({
@@ -201,13 +214,13 @@ class RuleFileParser {
       expr,
       for: this.#duration(rule, "for"),
       keepFiringFor: this.#duration(rule, "keep_firing_for"),
-      labels: new Map([...shared, ...labels]),
+      labels,
       annotations: this.#texts(rule, "annotations"),
     });
   }
 
-  /** Reads a `labels` or `annotations` mapping and validates its templates. */
-  #texts(properties: Properties, key: string): ReadonlyMap<string, string> {
+  /** Reads a `labels` or `annotations` mapping. The labels of a recording rule are no templates. */
+  #texts(properties: Properties, key: string, areTemplates = true): ReadonlyMap<string, string> {
     const tree = properties.get(key);
     const texts = new Map<string, string>();
     if (tree === undefined || isNothing(tree)) return texts;
@@ -217,7 +230,7 @@ class RuleFileParser {
         // Prometheus 3 allows any other string as a name, such as `service.name`.
         if (name === "" || name === "__name__")
           throw new LineError(value.line, `${JSON.stringify(name)} is not a valid name in ${key}`);
-        const error = labelTemplateError(value.text);
+        const error = areTemplates ? labelTemplateError(value.text) : undefined;
         if (error !== undefined) throw new LineError(value.line, `${name}: ${error}`);
         texts.set(name, value.text);
       });

@@ -12,13 +12,14 @@ import { logStoreOf } from "#domain/languages/log-queries.ts";
 import { tickString } from "#domain/languages/tick-text.ts";
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
 import type { DurationNs } from "#lib/int64.ts";
-import type { AlertingRule } from "./rule-file.ts";
+import type { AlertingRule, RecordingRule } from "./rule-file.ts";
 import { levelOfSeverity, severityPattern } from "./severity.ts";
 
+export const SCRIPT_HEAD = [`dbrp "prometheus"."main"`, "", "batch"];
 const PROPERTIES = ["", "info", "warn", "crit"] as const;
 
 /** True for a VictoriaLogs rule whose group does not say how long to wait for late lines. */
-export function lacksLogDelay({ expr, offset, store }: AlertingRule): boolean {
+export function lacksLogDelay({ expr, offset, store }: RecordingRule): boolean {
   return offset === undefined && (store ?? logStoreOf(expr)) === "victorialogs";
 }
 
@@ -37,25 +38,17 @@ export function scriptOfRule(
   settings: RuleSettings,
   condition = "TRUE",
 ): string {
-  const { name, group, annotations, limit, keepFiringFor, alignAt, headers = [], tenant } = rule;
+  const { name, group, annotations, limit, keepFiringFor } = rule;
   const labels = labelsOf(rule, settings);
-  const delay = lacksLogDelay(rule) ? (settings["vlogs-eval-delay"] ?? 0) : 0;
-  const offset = rule.offset ?? Math.round(delay * SECOND);
-  const interval = rule.interval || Math.round(settings["evaluation-interval"] * SECOND);
+  const { every, offset } = timesOf(rule, settings);
   const lines = [
-    `dbrp "prometheus"."main"`,
-    "",
-    "batch",
+    ...SCRIPT_HEAD,
     `    |queryProm(${tickString(rule.expr.trimEnd())})`,
     ...(rule.store === undefined ? [] : [property("cluster", rule.store)]),
     property("group", group, file),
-    `        .every(${formatTickDuration(interval)})`,
+    `        .every(${formatTickDuration(every)})`,
     "        .align()",
-    ...(alignAt === undefined ? [] : [`        .alignAt(${formatTickDuration(alignAt)})`]),
-    ...duration("offset", offset),
-    ...(tenant === undefined ? [] : [property("tenant", tenant)]),
-    ...headers.map(([key, value]) => property("header", key, value)),
-    ...rule.params.map(([key, value]) => property("param", key, value)),
+    ...sourceProperties(rule, offset),
     ...[...labels]
       .filter(([label]) => label !== "alertname")
       .map(([label, text]) => property("label", label, text)),
@@ -74,11 +67,36 @@ export function scriptOfRule(
   return `${lines.join("\n")}\n`;
 }
 
-function property(name: string, ...texts: readonly string[]): string {
+export function timesOf(
+  rule: RecordingRule,
+  settings: RuleSettings,
+): { readonly every: DurationNs; readonly offset: DurationNs } {
+  const delay = lacksLogDelay(rule) ? (settings["vlogs-eval-delay"] ?? 0) : 0;
+  return {
+    every: rule.interval || Math.round(settings["evaluation-interval"] * SECOND),
+    offset: rule.offset ?? Math.round(delay * SECOND),
+  };
+}
+
+/** The properties that say for which time a query runs, and whose data it sees. */
+export function sourceProperties(
+  { alignAt, headers = [], params, tenant }: RecordingRule,
+  offset: DurationNs,
+): readonly string[] {
+  return [
+    ...(alignAt === undefined ? [] : [`        .alignAt(${formatTickDuration(alignAt)})`]),
+    ...duration("offset", offset),
+    ...(tenant === undefined ? [] : [property("tenant", tenant)]),
+    ...headers.map(([key, value]) => property("header", key, value)),
+    ...params.map(([key, value]) => property("param", key, value)),
+  ];
+}
+
+export function property(name: string, ...texts: readonly string[]): string {
   return `        .${name}(${texts.map(tickString).join(", ")})`;
 }
 
-function duration(name: string, value: DurationNs): readonly string[] {
+export function duration(name: string, value: DurationNs): readonly string[] {
   return value === 0 ? [] : [`        .${name}(${formatTickDuration(value)})`];
 }
 

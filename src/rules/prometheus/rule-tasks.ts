@@ -1,5 +1,6 @@
 /**
- * Creates one task per alerting rule, named after the file, the group and the rule.
+ * Creates one task per alerting rule, named after the file, the group and the rule, and one task
+ * for the recording rules of each group.
  *
  * The ID includes the file, because Prometheus allows the same group and rule name in different
  * files.
@@ -10,6 +11,7 @@ import type { TextFile } from "#definitions/kind.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatFirst } from "#lib/formats/readable.ts";
 import { ID_LENGTH_MAX } from "#tasks/limits.ts";
+import { scriptOfRecordings, skipReason } from "./recording-script.ts";
 import { type RuleFile, readRuleFile } from "./rule-file.ts";
 import { labelsOf, lacksLogDelay, scriptOfRule } from "./rule-script.ts";
 import { DEFAULT_RULE_SETTINGS } from "./rule-settings.ts";
@@ -22,6 +24,10 @@ export interface RuleTask {
 export interface RuleTasks extends Pick<RuleFile, "rules" | "recorded" | "notes"> {
   /** One for each rule. */
   readonly tasks: readonly RuleTask[];
+  /** One for each group whose recording rules the server runs. */
+  readonly recordings: readonly RuleTask[];
+  /** Says which recording rules the server does not run, and why. */
+  readonly skipped: readonly string[];
 }
 
 /** The tasks from all files of a folder. An invalid file does not affect the others. */
@@ -39,10 +45,20 @@ export function ruleTasksOf(
 ): RuleTasks {
   const { rules, recorded, notes } = readRuleFile(path, content);
   const taken = new Set<string>();
-  const tasks = rules.map((rule) => {
-    const parts = [stem, ...(rule.group === stem ? [] : [rule.group]), rule.name];
-    const id = freeName(parts.map(idPart).join("."), taken);
-    return { id, script: scriptOfRule(rule, stem, settings) };
+  const idOf = (group: string, name: string): string =>
+    freeName([stem, ...(group === stem ? [] : [group]), name].map(idPart).join("."), taken);
+  const tasks = rules.map((rule) => ({
+    id: idOf(rule.group, rule.name),
+    script: scriptOfRule(rule, stem, settings),
+  }));
+  const byReason = Map.groupBy(recorded, (group) => skipReason(group, settings));
+  const recordings = (byReason.get(undefined) ?? []).map((group) => ({
+    id: idOf(group[0].group, "recording-rules"),
+    script: scriptOfRecordings(group, stem, settings),
+  }));
+  const skipped = [...byReason].flatMap(([reason, groups]) => {
+    const names = groups.flat().map(({ name }) => name);
+    return reason === undefined ? [] : `${path}: ${reason}: ${formatFirst(names, NAMED_MAX)}`;
   });
   const hasty = settings["vlogs-eval-delay"] ? [] : rules.filter(lacksLogDelay);
   const delayNotes = [...new Set(hasty.map(({ group }) => group))].map(
@@ -56,7 +72,8 @@ export function ruleTasksOf(
         `${path}: vmalert adds the label alertgroup, which these rules lack; to keep the routes, silences and firing alerts that have it, set alertgroup-label = "all" in [prometheus-rules]`,
       ]
     : [];
-  return { tasks, rules, recorded, notes: [...notes, ...delayNotes, ...groupNotes] };
+  const allNotes = [...notes, ...delayNotes, ...groupNotes];
+  return { tasks, recordings, skipped, rules, recorded, notes: allNotes };
 }
 
 export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettings): RuleFolder {
@@ -67,20 +84,17 @@ export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettin
     const { path } = file;
     try {
       const read = ruleTasksOf(file, settings);
-      const same = read.tasks.find(({ id }) => tasks.has(id));
+      const own = [...read.tasks, ...read.recordings];
+      const same = own.find(({ id }) => tasks.has(id));
       if (same !== undefined) {
         const other = tasks.get(same.id)?.path ?? "";
         throw new Error(
           `${path}: ${other} has a task ${same.id}, too; give one of the files another name`,
         );
       }
-      for (const task of read.tasks) tasks.set(task.id, { ...task, path });
-      notes.push(...read.notes);
+      for (const task of own) tasks.set(task.id, { ...task, path });
+      notes.push(...read.notes, ...read.skipped);
       if (read.tasks.length + read.recorded.length === 0) notes.push(`${path} contains no rules`);
-      if (read.recorded.length > 0)
-        notes.push(
-          `${path}: recording rules stay in Prometheus: ${formatFirst(read.recorded, NAMED_MAX)}`,
-        );
     } catch (error) {
       errors.push(errorMessage(error));
     }

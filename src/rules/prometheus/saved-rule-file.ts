@@ -4,7 +4,7 @@ import type { SavedRuleFile } from "#api/rule-files.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { EDITED_RULES_MAX } from "../limits.ts";
-import { ruleFileNamed, writeTasks } from "./rule-editing.ts";
+import { ruleFileNamed, updateRuleFile, writeTasks } from "./rule-editing.ts";
 import { type RuleContext, writtenRuleOf } from "./written-rule.ts";
 
 /** Returns `undefined` if the task is not a rule, or if its script was changed beyond a rule's keys. */
@@ -28,6 +28,6 @@ export function savedRuleFileOf(
 export function ruleTextOf(task: StoredTask, context: RuleContext): string | undefined {
   const name = task.ruleFile ?? writtenRuleOf(task.script, context)?.file ?? "";
   if (name === "") return undefined;
-  const { text, written } = writeTasks(ruleFileNamed(name, ""), [task], context);
+  const { text, written } = updateRuleFile(ruleFileNamed(name, ""), [task], context);
   return written.length > 0 ? text : undefined;
 }

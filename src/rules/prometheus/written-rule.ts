@@ -3,7 +3,7 @@
 import type { RuleSettings } from "#api/prometheus.ts";
 import type { RuleKeys } from "#api/rule-files.ts";
 import { Calls } from "#engine/calls.ts";
-import { queryAbove, rulesOfScript } from "#engine/prometheus/script-rules.ts";
+import { queryAbove, rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import { formatTickDuration } from "#lib/duration.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 
@@ -36,25 +36,9 @@ export function writtenRuleOf(script: string, context: RuleContext): WrittenRule
   const [rule] = rulesOfScript(nodes);
   const alert = nodes.find(({ name }) => name === rule?.alert);
   if (rule === undefined || alert === undefined || rule.group === "") return undefined;
-  const query = new Calls(queryAbove(alert)?.calls ?? []);
-  const tenant = query.string("tenant");
-  const headers = query.pairs("header").map(([name, value]) => `${name}: ${value}`);
-  const type = GROUP_TYPES[query.string("cluster") ?? ""];
-  const params = [...Map.groupBy(query.pairs("param"), ([name]) => name)].map(
-    ([name, pairs]) => [name, pairs.map(([, value]) => value)] as const,
-  );
   return {
     file: rule.file,
-    group: {
-      name: rule.group,
-      ...(type !== undefined && { type }),
-      interval: formatTickDuration(rule.every),
-      ...timingOf(query),
-      ...(tenant !== undefined && { tenant }),
-      ...(headers.length > 0 && { headers }),
-      ...(rule.limit !== 0 && { limit: String(rule.limit) }),
-      ...(params.length > 0 && { params: Object.fromEntries(params) }),
-    },
+    group: groupKeysOf(rule, queryAbove(alert)),
     keys: {
       alert: rule.name.replaceAll('{{"{{"}}', "{{"),
       expr: rule.query,
@@ -63,6 +47,30 @@ export function writtenRuleOf(script: string, context: RuleContext): WrittenRule
       ...(rule.labels.length > 0 && { labels: Object.fromEntries(rule.labels) }),
       ...(rule.annotations.length > 0 && { annotations: Object.fromEntries(rule.annotations) }),
     },
+  };
+}
+
+/** `node` is the one that runs the queries. */
+export function groupKeysOf(
+  rule: Pick<ScriptRule, "every" | "group" | "limit">,
+  node: NodeDefinition | undefined,
+): WrittenRule["group"] {
+  const query = new Calls(node?.calls ?? []);
+  const tenant = query.string("tenant");
+  const headers = query.pairs("header").map(([name, value]) => `${name}: ${value}`);
+  const type = GROUP_TYPES[query.string("cluster") ?? ""];
+  const params = [...Map.groupBy(query.pairs("param"), ([name]) => name)].map(
+    ([name, pairs]) => [name, pairs.map(([, value]) => value)] as const,
+  );
+  return {
+    name: rule.group,
+    ...(type !== undefined && { type }),
+    interval: formatTickDuration(rule.every),
+    ...timingOf(query),
+    ...(tenant !== undefined && { tenant }),
+    ...(headers.length > 0 && { headers }),
+    ...(rule.limit !== 0 && { limit: String(rule.limit) }),
+    ...(params.length > 0 && { params: Object.fromEntries(params) }),
   };
 }
 

@@ -21,7 +21,8 @@ test("rules become cluster tasks; a second run changes nothing", async () => {
   await using world = await DefinitionWorld.clustered();
   const recorded = "  - record: job:up:sum\n    expr: sum(up)\n";
   world.write({ "rules/node.yml": fileOf(rule("Down"), recorded, rule("Slow")) });
-  const note = "rules/node.yml: recording rules stay in Prometheus: job:up:sum\n";
+  const note =
+    "rules/node.yml: recording rules stay in Prometheus, unless you set record-rules = true in [[prometheus]]: job:up:sum\n";
   const { out, err } = await world.run("apply DIR -dry-run");
   expect(out).toContain("rules/node.yml: node.Down.tick (new)\n+ dbrp");
   expect(out).toEndWith("2 to create\n");

@@ -137,14 +137,17 @@ spec:
         ["two", "up == 0", { severity: "010", team: "db" }],
       ],
     );
-    expect(recorded).toEqual(["job:up:sum"]);
+    expect(recorded).toMatchObject([[{ name: "job:up:sum" }]]);
   });
 
   test("may name labels as OpenTelemetry does", () => {
     const text =
       "groups: [{name: a, rules: [{alert: b, expr: up, labels: {service.name: c}}, {record: d.e, expr: up}]}]";
     const { rules, recorded } = readRuleFile("a.yml", text);
-    expect([rules[0]?.labels.get("service.name"), recorded]).toEqual(["c", ["d.e"]]);
+    expect([rules[0]?.labels.get("service.name"), recorded]).toMatchObject([
+      "c",
+      [[{ name: "d.e" }]],
+    ]);
   });
 
   test.each([

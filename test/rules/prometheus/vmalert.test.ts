@@ -73,7 +73,7 @@ test.each([
 
 test("a recording rule may have annotations", () => {
   const text = "groups: [{name: g, rules: [{record: r, expr: up, annotations: {a: b}}]}]";
-  expect(read(text).recorded).toEqual(["r"]);
+  expect(read(text).recorded).toMatchObject([[{ name: "r" }]]);
 });
 
 test.each(["", "/", "/select/0/prometheus"])(

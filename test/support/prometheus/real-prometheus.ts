@@ -54,6 +54,14 @@ export async function startWithHistory(
   return { url: `http://${HOST}:${port}`, close: () => server.close() };
 }
 
+/** A Prometheus that accepts remote write. A series expires `lookback` after its last sample. */
+export async function startStore(lookback: string): Promise<Pick<RealPrometheus, "url" | "close">> {
+  const port = await freePort(HOST);
+  const flags = ["--web.enable-remote-write-receiver", `--query.lookback-delta=${lookback}`];
+  const server = await startOn(port, { job: "none", flags });
+  return { url: `http://${HOST}:${port}`, close: () => server.close() };
+}
+
 /** Throws `Error` with what it prints when it fails. */
 export function promtool(...args: readonly string[]): void {
   const { exitCode, stdout, stderr } = Bun.spawnSync(["promtool", ...args]);
@@ -68,12 +76,22 @@ interface Configured {
   readonly alertmanagers?: readonly string[];
   readonly externalLabels?: object;
   readonly alertRelabeling?: readonly object[];
+  readonly flags?: readonly string[];
   prepare?(directory: string): void;
 }
 
 function startOn(
   port: number,
-  { job, target, rules, alertmanagers = [], externalLabels, alertRelabeling, prepare }: Configured,
+  {
+    job,
+    target,
+    rules,
+    alertmanagers = [],
+    externalLabels,
+    alertRelabeling,
+    prepare,
+    flags = [],
+  }: Configured,
 ): Promise<RealServer> {
   return startServer(
     "prometheus",
@@ -97,6 +115,7 @@ function startOn(
         `--config.file=${config}`,
         `--storage.tsdb.path=${join(directory, "data")}`,
         `--web.listen-address=${HOST}:${port}`,
+        ...flags,
       ];
     },
     () =>
