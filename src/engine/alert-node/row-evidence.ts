@@ -66,6 +66,7 @@ export class RowEvidence {
   /** The monotonic time until which the windows above the node lack a gap. */
   doubtfulUntilMs = 0;
   #doubtLimitMs = 0;
+  #lastGapMs = Number.NEGATIVE_INFINITY;
   /** The groups whose condition was first met while the windows were not repaired. */
   readonly #raisedAfterGap = new Set<GroupId>();
   readonly #ancestors: StatefulAncestors | undefined;
@@ -110,15 +111,20 @@ export class RowEvidence {
 
   /**
    * Treats results as doubtful until a gap has left the windows above the node. Further gaps cannot
-   * extend that time beyond `WINDOW_DOUBT_MS_MAX`.
+   * extend that time beyond `WINDOW_DOUBT_MS_MAX`. If the source keeps failing, `flappingMs` is the
+   * gap's length. A new doubt then needs a window of trusted results, or the rule would never fire.
    */
-  doubtWindows(nowMs: number, everyMs: number): void {
-    if (nowMs >= this.doubtfulUntilMs) {
+  doubtWindows(nowMs: number, everyMs: number, flappingMs?: number): void {
+    const { periodMs = 0, results = 0 } = this.#ancestors?.afterGap() ?? {};
+    const windowMs = periodMs + results * everyMs;
+    const mayBegin =
+      flappingMs === undefined || nowMs - flappingMs >= this.#lastGapMs + 2 * windowMs;
+    this.#lastGapMs = nowMs;
+    if (nowMs >= this.doubtfulUntilMs && mayBegin) {
       this.#doubtLimitMs = nowMs + WINDOW_DOUBT_MS_MAX;
       this.#raisedAfterGap.clear();
     }
-    const { periodMs = 0, results = 0 } = this.#ancestors?.afterGap() ?? {};
-    this.doubtfulUntilMs = Math.min(nowMs + periodMs + results * everyMs, this.#doubtLimitMs);
+    this.doubtfulUntilMs = Math.min(nowMs + windowMs, this.#doubtLimitMs);
   }
 
   trustWindows(): void {

@@ -162,8 +162,9 @@ export class StateRepair {
     if (this.#beforeLast?.stopMs === stopMs) live.load(this.#beforeLast.state);
     this.#forgetReportedGaps();
     if (skippedMs === undefined && (isComplete || this.#checkpoint !== undefined)) return false;
+    if (isFlapping && skippedMs !== undefined)
+      catchUp.doubtWindowsBelow(context.definition.name, stopMs - fromMs);
     if (this.isPaused) return false;
-    if (isFlapping) catchUp.trustWindowsBelow(context.definition.name);
     // A copy cannot reach the present with a query that is slower than its interval.
     if (isFlapping || quickestMs >= cursor.next(stopMs) - stopMs) {
       this.#giveUp(fromMs);

@@ -166,10 +166,11 @@ export class TaskCatchUp {
   }
 
   /** Call it after a gap. The windows below the query lack that gap until they are repaired. */
-  doubtWindowsBelow(query: string): void {
+  doubtWindowsBelow(query: string, flappingMs?: number): void {
     const nowMs = this.#original.deps.services.clock.monoMs();
     const everyMs = this.cursors.get(query)?.everyMs ?? 0;
-    for (const evidence of this.#evidenceBelow(query)) evidence.doubtWindows(nowMs, everyMs);
+    for (const evidence of this.#evidenceBelow(query))
+      evidence.doubtWindows(nowMs, everyMs, flappingMs);
   }
 
   trustWindowsBelow(query: string): void {

@@ -55,6 +55,24 @@ test.each([
   expect(pages).toHaveLength(count);
 });
 
+test.each([
+  [3, 70],
+  [3, 300],
+  [5, 200],
+])(
+  "after %i outages, one in every %i s, a window that lacks their rows pages nobody",
+  async (count, cycle) => {
+    const story = {
+      rule: `|last('n')|window().period(60s).every(2s).fillPeriod()|sum('last')|alert().crit(lambda: "sum" < 25)`,
+      isDown: (second) => outages(25, cycle)(second) && second < 81 + count * cycle,
+      seconds: 500 + count * cycle,
+    };
+    expect(await pagesOf({ ...story, rowAt: () => [0, 1] })).toEqual([]);
+    const stopS = 81 + count * cycle;
+    expect(await pagesOf({ ...story, rowAt: (stop) => [0, Number(stop < stopS)] })).toHaveLength(1);
+  },
+);
+
 const CYCLES = [
   [8, 30, 300],
   [8, 40, 300],
@@ -62,14 +80,16 @@ const CYCLES = [
 ];
 
 test.each(CYCLES)(
-  "with the database down for %i s in every %i, an incident pages once by second %i",
+  "with the database down for %i s in every %i, an incident pages once (by second %i with a timer)",
   async (length, cycle, seconds) => {
     const isDown = outages(length, cycle);
     // The application cannot write during an outage.
     const failing = (stop) => (isDown(stop - 1) ? [0, 0] : [Number(stop > 100), 1]);
     const noOrders = (stop) => [0, Number(stop <= 100)];
     expect(await pagesOf({ rule: FAILING, rowAt: failing, isDown, seconds })).toHaveLength(1);
-    expect(await pagesOf({ rule: NO_ORDERS, rowAt: noOrders, isDown, seconds })).toHaveLength(1);
+    // If every window has a gap, a low sum waits for five minutes after the first outages.
+    const low = await pagesOf({ rule: NO_ORDERS, rowAt: noOrders, isDown, seconds: 540 });
+    expect(low).toHaveLength(1);
   },
 );
 
