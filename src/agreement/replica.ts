@@ -47,6 +47,8 @@ export class Replica {
   accountedMs: number;
   /** When the replica took over a peer's state, and the end of the input's log at that time. */
   adopted: { readonly atMs: number; readonly position: number } | undefined;
+  /** The newest timestamp of each series in that state. The input knows only those of its last transfer. */
+  copiedTimes: ReadonlyMap<number, number> | undefined;
   nextTransferMs = 0;
   /** True until the task has got a peer's state for the first time, or has found that there is none. */
   isStarting = true;
@@ -110,7 +112,8 @@ export class Replica {
   }
 
   /** Records that the replica has a peer's state, which was complete up to `atMs`. */
-  adopt(gap: Gap, atMs: number): void {
+  adopt(gap: Gap, atMs: number, copiedTimes?: ReadonlyMap<number, number>): void {
+    this.copiedTimes = copiedTimes;
     this.gap = gap;
     this.status = "caught up";
     this.accountedMs = atMs;

@@ -188,7 +188,7 @@ export class StateTransfer {
       if (hasState(old, peer)) {
         old.adopt(gap, askedMs);
         this.#deps.replicas.refresh(old);
-      } else if (await this.#adopt(old, state, gap, askedMs)) {
+      } else if (await this.#adopt(old, state, { gap, atMs: askedMs, lastTimes })) {
         const [reason, tookMs] = [GAP_REASONS[old.reason], Math.round(clock.monoMs() - askedMs)];
         log.info("task has caught up", { task: id, from: member, reason, duration_ms: tookMs });
       }
@@ -200,14 +200,13 @@ export class StateTransfer {
   async #adopt(
     old: Replica,
     state: Omit<PeerState, "started">,
-    gap: Gap,
-    atMs: number,
+    { gap, atMs, lastTimes }: { gap: Gap; atMs: number; lastTimes: ReadonlyMap<number, number> },
   ): Promise<boolean> {
     const { clock, relaunch, replicas } = this.#deps;
     let isAdopted = false;
     const started = (): void => {
       const replica = replicas.get(old.task.id);
-      replica?.adopt(gap, atMs);
+      replica?.adopt(gap, atMs, lastTimes);
       if (replica !== undefined) replicas.refresh(replica);
       isAdopted = true;
     };

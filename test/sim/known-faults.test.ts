@@ -135,24 +135,6 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "paging/stories 500072",
     ["pageOnce: ben was paged again for alpha at 1794.4"],
   ],
-  [
-    "a host that arrives while a member starts continues from outdated state",
-    "reference/moves 31180145 --members 2",
-    [
-      "0 lost, 2 false: counted-sigma-counted4-inline c",
-      "0 lost, 2 false: counted-sigma-counted4 c",
-    ],
-  ],
-  [
-    "a host that moves back while its points wait gets a brief false recovery",
-    "reference/moves 42000542 --members 3",
-    [
-      "0 lost, 2 false: sigma0-inline b",
-      "0 lost, 2 false: sigma0 b",
-      "0 lost, 2 false: total-total2-inline b",
-      "0 lost, 2 false: total-total2 b",
-    ],
-  ],
 ];
 
 test.each(KNOWN_FAULTS)("known fault: %s (%s)", async (_, replay, violations) => {

@@ -216,6 +216,13 @@ export class SenderTable {
     return this.#replicas.readersOf(input).flatMap((id) => this.task(id) ?? []);
   }
 
+  /** The newest timestamp of a series in a task's state. Tasks are copied from a peer one after another. */
+  newestIn({ id }: Task, tally: Tally): number {
+    const copiedTimes = this.#replicas.get(id)?.copiedTimes;
+    if (copiedTimes === undefined || tally.newest !== tally.copied) return tally.newest;
+    return Math.max(tally.received, copiedTimes.get(tally.id) ?? Number.NEGATIVE_INFINITY);
+  }
+
   /** How complete the sender's state is. It is 0 if a task lacks points that the scores include. */
   scoreOf({ input, tallies }: Sender, nowMs: number): number {
     const replicas = this.#replicas.readersOf(input).flatMap((id) => this.#replicas.get(id) ?? []);
@@ -232,10 +239,13 @@ export class SenderTable {
   forget(senders: readonly Sender[]): void {
     for (const [input, own] of Map.groupBy(senders, ({ input }) => input)) {
       const keys = new Set(own.map(({ key }) => key));
-      for (const task of this.tasksOf(input))
-        task.betweenMessages(() => task.pipeline.forgetGroups(this.selects(task, keys)));
+      for (const task of this.tasksOf(input)) this.forgetIn(task, keys);
     }
     for (const sender of senders) sender.status = "unknown";
+  }
+
+  forgetIn(task: Task, keys: ReadonlySet<string>): void {
+    task.betweenMessages(() => task.pipeline.forgetGroups(this.selects(task, keys)));
   }
 
   #open(input: ComparedInput, key: string): Sender | undefined {
