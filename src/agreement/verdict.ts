@@ -134,7 +134,7 @@ function byClock(claim: Claim, { isTopicOlder, sharing, standing, view }: Witnes
   return standing === "ahead" && evaluates ? "complete" : "counts";
 }
 
-/** Rows 29 to 35: keeps members whose data differs from flipping an alert. */
+/** Rows 29 to 36: keeps members whose data differs from flipping an alert. */
 function byLevel(claim: Claim, witness: Witness, isOverdue: boolean): Verdict | undefined {
   const { sharing, standing, view } = witness;
   if (view === undefined || view.level === claim.level) return undefined;
@@ -148,6 +148,12 @@ function byLevel(claim: Claim, witness: Witness, isOverdue: boolean): Verdict | 
   // A point that only this member has still shows that its sender is alive.
   const isAlive = claim.absenceOf !== undefined && witness.reach === "pending";
   if (isFiring && lowers && isUnsure && !isAlive) return "firing";
+  // This member has missed the newer points, so it cannot tell that its point is old.
+  const isOld =
+    claim.cause !== "clock" &&
+    witness.reach === "evaluated" &&
+    view.evaluatedMs > claim.evaluatedMs;
+  if (isFiring && lowers && isOld) return "firing";
   if (claim.absenceOf === undefined || lowers || view.level > claim.level) return undefined;
   return isOverdue ? "alive" : "wait";
 }

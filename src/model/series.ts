@@ -42,6 +42,12 @@ export class Series {
   id = 0;
   /** The engine's record of the host that sends the series, once a point has arrived. */
   host: unknown = undefined;
+  /** The newest timestamp, and the newest one that has arrived after a newer one. See `recordTime`. */
+  newestMs = Number.NEGATIVE_INFINITY;
+  lateMs = Number.NEGATIVE_INFINITY;
+  /** The time between two points. It stays 0 for a sender that reports at irregular times. */
+  intervalMs = 0;
+  #stepMs = 0;
 
   constructor(
     db: string,
@@ -59,6 +65,18 @@ export class Series {
     this.tagValues = tagValues;
     this.home = home;
     this.index = index;
+  }
+
+  /** Records the timestamp of a point, in the order of arrival. */
+  recordTime(ms: number): void {
+    const stepMs = ms - this.newestMs;
+    if (stepMs <= 0) {
+      if (stepMs < 0 && ms > this.lateMs) this.lateMs = ms;
+      return;
+    }
+    if (stepMs < 1.25 * this.#stepMs && this.#stepMs < 1.25 * stepMs) this.intervalMs = stepMs;
+    this.#stepMs = stepMs;
+    this.newestMs = ms;
   }
 
   setSlot(slot: number, value: unknown): void {

@@ -360,6 +360,16 @@ const ROWS = [
     ],
   },
   {
+    title: "a recovery is dropped if the peer has evaluated its point, and fires from a newer one",
+    verdict: "firing",
+    when: [[recovery, stateless, view(CRITICAL, { evaluatedMs: 101 })]],
+    unless: [
+      [recovery, stateless, view(CRITICAL, { evaluatedMs: 100 })],
+      [recovery, stateless, lacks, view(CRITICAL, { evaluatedMs: 101 })],
+      [recovery, timer, view(CRITICAL, { evaluatedMs: 101 })],
+    ],
+  },
+  {
     title: "a deadman's alert is dropped after a wait if the peer still gets data",
     verdict: "wait, then alive",
     when: [

@@ -35,7 +35,9 @@ import { AlertLines } from "./data-levels.ts";
 import { LevelDelay } from "./for-duration.ts";
 import { GroupFinder, mayBeOfGroup } from "./group-finder.ts";
 import type { InhibitingGroups } from "./inhibiting-groups.ts";
+import type { InputGaps } from "./input-gaps.ts";
 import { tracksOkGroups } from "./missing-data.ts";
+import type { OldPoints } from "./old-points.ts";
 import { PreviousNames, withTaskName } from "./previous-ids.ts";
 import { ancestorsOf } from "./stateful-ancestors.ts";
 import type { StoppedSeries } from "./stopped-series.ts";
@@ -57,6 +59,8 @@ export interface GroupWatchers {
   readonly absent: AbsentSeries | undefined;
   readonly stopped: StoppedSeries | undefined;
   readonly warmUp: WarmUp | undefined;
+  readonly gaps: InputGaps | undefined;
+  readonly old: OldPoints | undefined;
 }
 
 export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
@@ -75,6 +79,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly #absent: AbsentSeries | undefined;
   readonly #stopped: StoppedSeries | undefined;
   readonly #warmUp: WarmUp | undefined;
+  readonly #gaps: InputGaps | undefined;
+  readonly #old: OldPoints | undefined;
   /** The names of the nodes whose state the snapshot lacked. */
   #emptied: ReadonlySet<string> | undefined;
   readonly #states: GroupState<AlertGroup>;
@@ -111,7 +117,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     options: AlertOptions,
     context: NodeContext,
     events: AlertEvents,
-    { inhibiting, absent, stopped, warmUp }: GroupWatchers,
+    { inhibiting, absent, stopped, warmUp, gaps, old }: GroupWatchers,
   ) {
     this.#history = options.flapping?.history ?? 0;
     this.followsTicks =
@@ -126,6 +132,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#absent = absent;
     this.#stopped = stopped;
     this.#warmUp = warmUp;
+    this.#gaps = gaps;
+    this.#old = old;
     const { id, sharedId } = options.templates;
     this.#hasSharedId = id === sharedId;
     this.#measurement = id.includes(".Name") ? measurementOf(context.definition) : undefined;
@@ -163,6 +171,12 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         const warming = this.#warmUp?.save(out) ?? [];
         const { split, single } = this.#saveLines(out);
         const unpublished = this.#saveUnpublished(out);
+        const orders = this.#old?.save(this.allocated, out) ?? [];
+        const gaps = this.#gaps?.save() ?? [];
+        if (orders.length + gaps.length > 0) {
+          const details = [warming, split, single, unpublished, orders, gaps];
+          return [...names, moved, earlier, gone, periods, ...details];
+        }
         if (unpublished.length > 0)
           return [...names, moved, earlier, gone, periods, warming, split, single, unpublished];
         if (split.length + single.length > 0)
@@ -181,6 +195,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           .map((all) => savedList(all).map((one) => savedList(one).map(savedText)));
         this.#restoreRows(periods, from, (known, row) => this.#inhibiting?.loadPeriods(known, row));
         this.#restoreDetails(loaded, details, from);
+        this.#restoreOrders(details[4], from);
+        this.#gaps?.load(details[5] ?? []);
         this.#earlier.take([...earlierNames, before], names);
         const isUnchanged = names.every((name, i) => name === before[i]);
         if (isUnchanged) {
@@ -244,7 +260,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const { split, single } = this.#saveLines(out);
     const unpublished = this.#saveUnpublished(out);
     const absences = this.#stopped?.save(out);
-    const lists = [this.#warmUp?.save(out), split, single, absences, unpublished];
+    const orders = this.#old?.save(this.allocated, out);
+    const lists = [this.#warmUp?.save(out), split, single, absences, unpublished, orders];
     return lists.map((rows = []) => rows.filter(([group]) => Number(group) >= 0));
   }
 
@@ -253,7 +270,12 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const lists = savedList(saved).map(rowsOf);
     this.#restoreDetails(this.#loaded.splice(0), lists, from);
     this.#restoreRows(lists[3] ?? [], from, (known, row) => this.#stopped?.load(known, row));
+    this.#restoreOrders(lists[5], from);
     return lists[4] ?? [];
+  }
+
+  #restoreOrders(rows: readonly string[][] | undefined, from: SnapshotReader): void {
+    this.#restoreRows(rows ?? [], from, (known, row) => this.#old?.load(known, row, from));
   }
 
   /** The script may have changed since the checkpoint, while no member ran the task. */
@@ -550,6 +572,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       this.#absent?.forget(known);
       this.#stopped?.forget(known);
       this.#warmUp?.forget(known);
+      known.order = undefined;
     }
     this.#unopened?.delete(group);
     this.#restoredLines.delete(group);

@@ -22,6 +22,7 @@ import type { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
 import type { AlertTopics } from "./alert-topics.ts";
 import { isOfGroup } from "./group-finder.ts";
+import type { InputGaps } from "./input-gaps.ts";
 import type { WarmUp } from "./warm-up.ts";
 
 interface ClusterLevelDeps {
@@ -31,6 +32,7 @@ interface ClusterLevelDeps {
   readonly groups: AlertGroups;
   readonly absent: AbsentSeries | undefined;
   readonly warmUp: WarmUp | undefined;
+  readonly gaps: InputGaps | undefined;
   readonly sources: SourceTimes | undefined;
   readonly context: Pick<NodeContext, "kafka" | "services" | "task">;
 }
@@ -88,13 +90,8 @@ export class ClusterLevel implements ReplicatedAlerts {
     }
   }
 
-  recordGaps(gapOf: (group: Group) => Period | undefined): void {
-    const { groups, warmUp } = this.#deps;
-    if (warmUp === undefined) return;
-    for (const known of groups.allocated) {
-      const gap = gapOf(known.group);
-      if (gap !== undefined) warmUp.beginAfterGap(known, gap);
-    }
+  recordGaps(gaps: ReadonlyMap<Group, Period> | Period): void {
+    this.#deps.gaps?.record(gaps, this.#deps.groups.allocated);
   }
 
   endReplay(part: number): void {

@@ -135,6 +135,20 @@ export class LevelEvaluator {
     return LEVELS.findLast((level) => level !== OK && isPossible(level)) ?? OK;
   }
 
+  /** Returns the highest level, up to `limit`, whose condition holds for both points. */
+  highestWithBoth(a: Point, b: Point, limit: Level): Level {
+    const holds = (level: Level): boolean => {
+      const filter = level === OK || level > limit ? undefined : this.#filters[level];
+      return filter !== undefined && holdsAnyway(filter, a) && holdsAnyway(filter, b);
+    };
+    return LEVELS.findLast(holds) ?? OK;
+  }
+
+  /** True if a condition depends on earlier points, as with `sigma`. */
+  get isStateful(): boolean {
+    return this.#filters.some((filter) => filter?.lambda.isStateful === true);
+  }
+
   /** The fields and tags that the conditions refer to. */
   get references(): readonly string[] {
     return [...new Set(this.#filters.flatMap((filter) => filter?.lambda.references ?? []))];

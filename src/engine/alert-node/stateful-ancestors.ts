@@ -84,6 +84,13 @@ export class StatefulAncestors {
     return this.#unreliable(({ afterGap }) => (isEmpty(afterGap) ? undefined : afterGap));
   }
 
+  /** Like `afterGap`, for nodes that have counted an old point. It may have ended a duration. */
+  afterOldPoint(): Refill | undefined {
+    return this.#unreliable(({ afterGap, field }) =>
+      field === undefined && isEmpty(afterGap) ? undefined : afterGap,
+    );
+  }
+
   /** `spanOf` gives a node's unreliable results, or `undefined` if its own state is intact. */
   #unreliable(spanOf: (ancestor: Ancestor) => Span | undefined): Refill | undefined {
     const partial = new Map<string, Span>();

@@ -1,13 +1,14 @@
 /**
  * Keeps an alert firing while the nodes above it rebuild their state, after an edit or after its
- * data has come here without that state or with a gap. A partial window or a duration that has just
- * restarted says nothing about whether the alert is resolved.
+ * data has come here without that state, with a gap or with old points. A partial window or a duration
+ * that has just restarted says nothing about whether the alert is resolved.
  */
 
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
 import type { Span } from "#tick/node-traits.ts";
+import { OLD_POINT_HOLD_MS, WINDOW_DOUBT_MS_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { Period } from "../status/inexact-results.ts";
@@ -28,6 +29,12 @@ interface Progress {
   overruled: Point | undefined;
   /** True once the results have had a lower level than the alert. */
   hasDropped?: boolean;
+  /** The data time at which the doubt ends at the latest. Set if a gap is its only cause. */
+  limitMs?: number;
+  /** The latest time at which a gap can have ended. Unset once a result has followed it. */
+  gapEndMs?: number | undefined;
+  /** When an old point first caused the doubt, in monotonic ms. */
+  oldSinceMs?: number;
 }
 
 /** A group without a point for this long has stopped, and its restarted duration does not matter. */
@@ -73,16 +80,37 @@ export class WarmUp {
     if (refill !== undefined) this.#begin(known, refill);
   }
 
-  /** Keeps the alert's level until the gap has left the nodes above. */
+  /** Keeps the alert's level until the gap has left the nodes above, or for five minutes. */
   beginAfterGap(known: AlertGroup, { fromMs, toMs }: Period): void {
-    const refill = this.#ancestors.afterGap();
-    if (refill === undefined || known.evaluated === OK) return;
+    const whole = this.#ancestors.afterGap();
+    if (whole === undefined) return;
+    const refill = { ...whole, periodMs: Math.min(whole.periodMs, WINDOW_DOUBT_MS_MAX) };
     const earlier = this.#groups.get(known);
     if (earlier !== undefined) extend(earlier, refill, fromMs);
     const progress = this.#begin(known, refill);
     // The first result can be that of a window which was open when the gap began.
     progress.sinceMs = fromMs;
     progress.periodMs += toMs - fromMs;
+    progress.gapEndMs = toMs;
+    if (earlier === undefined || earlier.limitMs !== undefined)
+      progress.limitMs = toMs + WINDOW_DOUBT_MS_MAX;
+  }
+
+  /**
+   * Keeps the alert's level until an old point has left the nodes above. Further old points extend
+   * that only for a minute, or a sender that keeps repeating its points would never recover.
+   */
+  beginAfterOldPoint(known: AlertGroup): void {
+    const nowMs = this.#context.services.clock.monoMs();
+    const oldSinceMs = this.#groups.get(known)?.oldSinceMs ?? nowMs;
+    if (nowMs - oldSinceMs >= OLD_POINT_HOLD_MS) return;
+    const refill = this.#ancestors.afterOldPoint();
+    if (refill !== undefined) this.#begin(known, refill).oldSinceMs = oldSinceMs;
+  }
+
+  /** Call it when old points have turned out to describe the present. */
+  trustOldPoints(known: AlertGroup): void {
+    if (this.#groups.get(known)?.oldSinceMs !== undefined) this.forget(known);
   }
 
   #begin(known: AlertGroup, refill: Refill): Progress {
@@ -113,7 +141,7 @@ export class WarmUp {
 
   /** Returns the level that counts instead of `evaluated`, which is the level of `point`. */
   levelOf(known: AlertGroup, evaluated: Level, point: Point, timeMs: number): Level {
-    const progress = this.#groups.get(known);
+    const progress = this.#progressAt(known, timeMs);
     if (progress === undefined) return evaluated;
     const current = known.evaluated;
     progress.overruled = undefined;
@@ -134,12 +162,23 @@ export class WarmUp {
 
   /** Counts a result that was dropped. Returns the overruled point once reliable data repeats it. */
   skip(known: AlertGroup, timeMs: number): Point | undefined {
-    const progress = this.#groups.get(known);
-    if (progress === undefined || this.#isUnreliable(known, progress, timeMs)) return undefined;
+    const last = this.#groups.get(known)?.overruled;
+    const progress = this.#progressAt(known, timeMs);
+    if (progress === undefined) return last;
+    if (this.#isUnreliable(known, progress, timeMs)) return undefined;
     const { overruled } = progress;
     if (overruled === undefined) return undefined;
     const isHeld = this.#possibleLevel(known, progress, overruled) === known.evaluated;
     return isHeld ? undefined : overruled;
+  }
+
+  #progressAt(known: AlertGroup, timeMs: number): Progress | undefined {
+    const progress = this.#groups.get(known);
+    if (progress?.gapEndMs !== undefined)
+      endGap(progress, timeMs, this.#context.closingWindow.pointMs);
+    if (progress?.limitMs === undefined || timeMs < progress.limitMs) return progress;
+    this.forget(known);
+    return undefined;
   }
 
   /** Counts a result, and returns true if its level says nothing. */
@@ -193,6 +232,14 @@ function extend(progress: Progress, span: Span, timeMs = 0): void {
   progress.periodMs = Math.max(leftMs, span.periodMs);
   progress.sinceMs = undefined;
   progress.results = Math.max(progress.results, span.results);
+}
+
+/** A gap has ended by the point that causes the next result, which is early if its sender has a backlog. */
+function endGap(progress: Progress, timeMs: number, pointMs = timeMs): void {
+  const { gapEndMs = pointMs, periodMs, sinceMs = timeMs } = progress;
+  progress.periodMs = sinceMs + periodMs - Math.max(0, gapEndMs - pointMs) - timeMs;
+  progress.sinceMs = timeMs;
+  progress.gapEndMs = undefined;
 }
 
 /** Counts a result, and returns true if it may come from a window that was not full. */

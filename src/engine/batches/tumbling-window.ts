@@ -17,7 +17,7 @@ import { ForwardingNode, sendPointOfRun } from "../receiver.ts";
 import type { BufferedPoints } from "../runtime/task-budget.ts";
 import { type SnapshotReader, savedList, savedNumber, savedText } from "../snapshots/snapshot.ts";
 import { TimedState } from "../time/timed-state.ts";
-import { leavesPresent, type TimeServices } from "../time/timeline.ts";
+import { isOldPoint, leavesPresent, type TimeServices } from "../time/timeline.ts";
 import { type BatchFold, FoldedBatch } from "./batch-fold.ts";
 import type { ClosingWindow } from "./closing-window.ts";
 
@@ -39,6 +39,7 @@ class Span extends FoldedBatch {
   /** Points in the window. */
   size = 0;
   latestMs: number;
+  hasOldPoints = false;
 
   constructor(name: string, next: Time, latestMs: number) {
     super();
@@ -84,6 +85,8 @@ export class TumblingWindow extends ForwardingNode {
     if (span === undefined) span = this.#open(group, point.series.name, timeMs, timeNs);
     else if (isDue(span, timeMs, timeNs)) this.#close(group, span, timeMs, timeNs);
     else if (span.size === 0 && this.#isTooOld(span, timeMs, timeNs)) return;
+    if (isOldPoint(point, this.#services))
+      span.hasOldPoints ||= this.#isTooOld(span, timeMs, timeNs);
     this.#add(span, point);
   }
 
@@ -151,9 +154,8 @@ export class TumblingWindow extends ForwardingNode {
   /** Emits the window. The next window starts at this time, rounded down if it is aligned. */
   #close(group: Group, span: Span, ms: number, ns: number): void {
     const { name, nextMs: tmaxMs, nextNs: tmaxNs, size: sizeHint } = span;
-    const outer = this.#closing.enter(ms);
-    this.out.folded?.(group, { name, tmaxMs, tmaxNs, sizeHint }, span);
-    this.#closing.pointMs = outer;
+    const begin = { name, tmaxMs, tmaxNs, sizeHint };
+    this.#closing.emit(span, ms, () => this.out.folded?.(group, begin, span));
     this.#held.release(span.held);
     span.clear();
     span.size = 0;

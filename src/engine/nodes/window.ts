@@ -29,7 +29,7 @@ import type { QueueTarget } from "../snapshots/queue-reader.ts";
 import { POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import { savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
 import { TimedState } from "../time/timed-state.ts";
-import { leavesPresent, type TimeServices } from "../time/timeline.ts";
+import { isOldPoint, leavesPresent, type TimeServices } from "../time/timeline.ts";
 
 interface Options {
   readonly period: DurationNs;
@@ -133,6 +133,7 @@ class Span extends PointRing {
   nextMs: number;
   nextNs: number;
   latestMs: number;
+  hasOldPoints = false;
 
   constructor(name: string, next: Time, latestMs: number, formats: RowFormats | undefined) {
     super(formats);
@@ -187,6 +188,8 @@ class TimeWindow extends ForwardingNode {
     let span = this.#spans.at(group, timeMs, point.series);
     if (span === undefined) span = this.#open(group, point.series.name, timeMs, timeNs);
     this.#held.add(1);
+    if (isOldPoint(point, this.#services))
+      span.hasOldPoints ||= timeMs < addDuration(span.nextMs, span.nextNs, this.#minusPeriod).ms;
     if (this.#options.every === 0) {
       span.push(point);
       this.#advance(group, span, timeMs, timeNs);
@@ -282,9 +285,7 @@ class TimeWindow extends ForwardingNode {
 
   #emit(group: Group, span: Span, tmaxMs: number, tmaxNs: number, pointMs: number): void {
     const begin = { name: span.name, tmaxMs, tmaxNs, sizeHint: span.size };
-    const outer = this.#closing.enter(pointMs);
-    sendBatch(this.out, group, begin, span);
-    this.#closing.pointMs = outer;
+    this.#closing.emit(span, pointMs, () => sendBatch(this.out, group, begin, span));
   }
 }
 
@@ -293,11 +294,13 @@ interface Counted {
   readonly points: PointRing;
   total: number;
   nextEmit: number;
+  hasOldPoints: boolean;
 }
 
 class CountWindow extends ForwardingNode {
   readonly #options: Options;
   readonly #counted: GroupState<Counted>;
+  readonly #services: TimeServices;
   readonly #held: BufferedPoints;
   readonly #closing: ClosingWindow;
   readonly #formats: RowFormats | undefined;
@@ -308,6 +311,7 @@ class CountWindow extends ForwardingNode {
     this.#held = context.buffered;
     this.#closing = context.closingWindow;
     this.#formats = rowFormatsFor(context.out);
+    this.#services = context.services;
     this.#counted = context.groupState({
       release: ({ points }) => this.#held.release(points.size),
       save: ({ name, points, total, nextEmit }, out) => [
@@ -325,6 +329,7 @@ class CountWindow extends ForwardingNode {
           points,
           total: savedNumber(total),
           nextEmit: savedNumber(nextEmit),
+          hasOldPoints: false,
         };
       },
     });
@@ -334,6 +339,8 @@ class CountWindow extends ForwardingNode {
     const { periodCount, everyCount } = this.#options;
     const counted = this.#counted.get(group) ?? this.#open(group, point.series.name);
     const { points } = counted;
+    if (points.size > 0 && isOldPoint(point, this.#services))
+      counted.hasOldPoints ||= point.timeMs < points.msAt(0);
     points.push(point);
     if (points.size > periodCount) points.dropFirst();
     else this.#held.add(1);
@@ -343,9 +350,7 @@ class CountWindow extends ForwardingNode {
     for (; points.size > periodCount; this.#held.release(1)) points.dropFirst();
     const { timeMs: tmaxMs, timeNs: tmaxNs } = point;
     const begin = { name: counted.name, tmaxMs, tmaxNs, sizeHint: points.size };
-    const outer = this.#closing.enter(tmaxMs);
-    sendBatch(this.out, group, begin, points);
-    this.#closing.pointMs = outer;
+    this.#closing.emit(counted, tmaxMs, () => sendBatch(this.out, group, begin, points));
   }
 
   override progress(group: Group | undefined, ms: number, ns: number): void {
@@ -369,7 +374,7 @@ class CountWindow extends ForwardingNode {
     const { periodCount, everyCount, fillPeriod } = this.#options;
     const nextEmit = fillPeriod ? periodCount : everyCount;
     const points = new PointRing(this.#formats);
-    return this.#counted.set(group, { name, points, total: 0, nextEmit });
+    return this.#counted.set(group, { name, points, total: 0, nextEmit, hasOldPoints: false });
   }
 }
 

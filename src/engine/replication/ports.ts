@@ -71,8 +71,8 @@ export interface ReplicatedAlerts {
   stateChanged(key: AlertKey, state: EventState): void;
   /** Sends the changes that the replay of a partition has found, and that no point will repeat. */
   endReplay(part: number): void;
-  /** Tells the node which groups lack the points of a period, so that this resolves no alert. */
-  recordGaps(gapOf: (group: Group) => Period | undefined): void;
+  /** Tells the node that some groups, or all of them, lack the points of a period. */
+  recordGaps(gaps: ReadonlyMap<Group, Period> | Period): void;
 }
 
 /** The sources of stopped-series.ts that consist of many senders, and so can span partitions. */

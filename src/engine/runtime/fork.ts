@@ -173,6 +173,7 @@ export class Fork {
    * order.
    */
   push(point: Point, isWanted?: (target: ForkTarget) => boolean): void {
+    point.series.recordTime(point.timeMs);
     const { targets: all, tagged } = this.#routeOf(point.series);
     const targets = isWanted ? all.filter(isWanted) : all;
     for (let i = 0; i < targets.length; i++) targets[i]?.push(point);
@@ -211,6 +212,7 @@ export class Fork {
     for (let i = from; i < end; i++) {
       const point = points[i] as Point;
       point.runIndex = i - from;
+      point.series.recordTime(point.timeMs);
       const { buckets, ordered, tagged } = this.#routeOf(point.series);
       if (ordered !== undefined) for (const target of ordered) target.push(point);
       if (tagged !== undefined) tagged.deal(point, tags);

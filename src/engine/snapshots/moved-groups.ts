@@ -63,12 +63,16 @@ export function recordGaps(
   gapOf: (group: Group) => (Period & Partial<HostGap>) | undefined,
   cause: InexactCause = "partition",
 ): void {
-  const gaps = [...groupsOf(task)].flatMap((group) => gapOf(group) ?? []);
-  const period = spanning(gaps);
+  const gaps = new Map<Group, Period & Partial<HostGap>>();
+  for (const group of groupsOf(task)) {
+    const gap = gapOf(group);
+    if (gap !== undefined) gaps.set(group, gap);
+  }
+  const period = spanning(gaps.values());
   if (period === undefined) return;
   const { pipeline } = task;
-  for (const { alerts } of pipeline.nodes) alerts?.recordGaps(gapOf);
-  pipeline.deps.services.inexact?.report(task.id, cause, period, gaps[0]?.host);
+  for (const { alerts } of pipeline.nodes) alerts?.recordGaps(gaps);
+  pipeline.deps.services.inexact?.report(task.id, cause, period, gaps.values().next().value?.host);
   pipeline.saveSoon();
 }
 

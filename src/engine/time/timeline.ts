@@ -6,6 +6,7 @@
  * server's clock supports the earlier time, or if a single timestamp was far from its neighbours.
  */
 
+import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import {
   CLOCK_TOLERANCE_MS,
@@ -79,6 +80,11 @@ export function leavesPresent(latestMs: number, ms: number, services: TimeServic
   if (!isBeyond(ms, latestMs)) return false;
   const nowMs = nowOf(services);
   return isFuture(ms, nowMs) && !isFuture(latestMs, nowMs);
+}
+
+/** True if a newer point of the series has arrived before this one, and was not from the future. */
+export function isOldPoint({ series, timeMs }: Point, services: TimeServices): boolean {
+  return timeMs <= series.lateMs && !isFuture(series.newestMs, nowOf(services));
 }
 
 /** NaN fails every comparison, so the data alone decides in replays and tests of rules. */

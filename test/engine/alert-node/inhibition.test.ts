@@ -33,7 +33,12 @@ async function afterKill(
   const first = start({ load, save });
   await first.write(`host,h=x v=${inSnapshot} 1000000000\n`);
   await first.engine.close();
-  await start({ load, save: async () => {} }).write(`host,h=x v=${inTopic} ${topicTime}\n`);
+  const killed = start({ load, save: async () => {} });
+  // An old point counts once only old ones have arrived for a minute.
+  for (let left = topicTime < 1e9 ? 3 : 1; left > 0; left--) {
+    await killed.write(`host,h=x v=${inTopic} ${topicTime}\n`);
+    killed.clock.advance(30_000);
+  }
   return start({ load, save });
 }
 

@@ -27,7 +27,6 @@ test.each(
     ["no member gets every point on time", laggingPlan(7011, 3)],
     ["every member has lost points, and one loses more", ORDER_PLANS.outage(7011, 2)],
     ["every member has lost points, and one loses more", ORDER_PLANS.outage(300033, 3)],
-    [MOVE_BESIDE_SILENT_MEMBER, movesPlan(250031, 3)],
     ["a member loses points while it is cut off from the others", ORDER_PLANS.clocks(110013, 2)],
     ["a sender's timestamps go back while a member lacks points", ORDER_PLANS.overwrites(7021, 2)],
     ["a removed partition takes the phase of a window or a sample with it", movesPlan(220017, 2)],

@@ -56,12 +56,19 @@ test.each([5, 7, 14, 17, 18, 26, 32, 48])(
   },
 );
 
-test.each([12, 14, 15, 18, 22, 44, 45, 64, 70, 93, 97])(
+test.each([12, 14, 15, 18, 44, 45, 64, 70, 93, 97])(
   "no level is lost when points are overwritten, with seed %i",
   (seed) => {
     expect(orderDifferences("overwrites", seed)).toEqual([]);
   },
 );
+
+test("a member whose clock is behind takes no point for old, and loses no level", () => {
+  const found = compare(ORDER_PLANS.overwrites(22, 2));
+  expect(found.map(({ isStuck, lost, untrue }) => ({ isStuck, lost, untrue }))).toEqual(
+    Array(2).fill({ isStuck: false, lost: 0, untrue: 2 }),
+  );
+});
 
 test.each([
   ["clocks", 162, 2],
@@ -134,13 +141,15 @@ test.each([101, 106])(
 );
 
 test.each([99, 100])(
-  "known fault: levels are sent out of order if a batch is repeated while one member restarts and another is frozen (seed %i)",
+  "levels stay in order if a batch is repeated while one member restarts and another is frozen (seed %i)",
   (seed) => {
-    const found = compare(pausedDuringRestart(seed));
-    expect(found.length).toBeGreaterThan(0);
-    expect(found.filter(({ isStuck }) => isStuck)).toEqual([]);
+    expect(differences(pausedDuringRestart(seed))).toEqual([]);
   },
 );
+
+test.each(seeds(3, 100))("delayed copies and backfills resolve no alert (seed %i)", (seed) => {
+  expect(violations(ORDER_PLANS.old(seed, 2 + (seed % 2)))).toEqual([]);
+});
 
 test.each([
   [47, 3],

@@ -103,6 +103,8 @@ function steppingClocks(seed: number, members: number): Plan {
   const steps = new Map(HOSTS.map((host) => [host, stepsOf()]));
   return {
     ...plan,
+    // After a step back, a recovery waits for a minute, in which downtime does not count.
+    seconds: SECONDS + 75,
     sends(host, second) {
       const past = steps.get(host).filter((step) => step.second <= second);
       const time = past.reduce((sum, { by }) => sum + by, second);
@@ -147,6 +149,30 @@ function repeatedBatches(seed: number, members: number): Plan {
   };
 }
 
+/** Twice, each host's healthy points arrive late: a copy of its first write, or a backfill of yesterday. */
+function oldPoints(seed: number, members: number): Plan {
+  const dice = new Dice(seed);
+  const plan = basePlan(seed, members, dice);
+  const old = (): Sent[] => {
+    const [first, length] = dice.pick([
+      [0, 3],
+      [-86_400, 20],
+    ]);
+    return Array.from({ length }, (_, i) => ({ time: first + i, value: 0 }));
+  };
+  const oldOf = () =>
+    new Map([dice.draw(12, 35), dice.draw(36, CALM_SECOND - 6)].map((at) => [at, old()]));
+  const sent = new Map(HOSTS.map((host) => [host, oldOf()]));
+  return {
+    ...plan,
+    hasOldPoints: true,
+    sends: (host, time) => [
+      ...(sent.get(host).get(time) ?? []),
+      { time, value: plan.valueAt(host, time) },
+    ],
+  };
+}
+
 /**
  * Every member loses other points in an outage, and then the members restart in turn or fail. Values
  * are steady around the outage, so any member's state gives the right levels, but a new one does not.
@@ -180,5 +206,6 @@ export const ORDER_PLANS = {
   clocks: steppingClocks,
   overwrites,
   twice: repeatedBatches,
+  old: oldPoints,
   outage,
 };

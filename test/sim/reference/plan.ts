@@ -83,6 +83,8 @@ export interface Plan {
   sends?(host: string, second: number): readonly Sent[];
   /** True if `sends` only repeats points. One server then repeats levels, which a cluster need not. */
   readonly hasRepeats?: boolean;
+  /** True if `sends` only adds healthy points with old timestamps, which must resolve nothing. */
+  readonly hasOldPoints?: boolean;
   /** Whether a member gets a point. By default, all members get all points. */
   gets?(member: number, host: string, second: number): boolean;
   /** The partition that a member declares. */

@@ -8,13 +8,19 @@ import { HOSTS, type Plan, type Sent, STREAM, sentBy, THRESHOLDS } from "./plan.
 import { Play } from "./play.ts";
 
 const WINDOW_SECONDS = 5;
+/** An old point lowers a level once no newer one has arrived for a minute. Writes have some jitter. */
+const HOLD_SECONDS = [60, 61];
+/** A timestamp that is further ahead than this makes no point old. */
+const FUTURE_SECONDS = 60;
 
 const levelOf = (value: number): Level => [OK, WARNING, CRITICAL][value];
 const branch = (condition, kind) =>
   `all|where(lambda: ${condition})|default().tag('kind', '${kind}')`;
 
-/** `start` returns a function that gives the level after each point of a host, if the point decides one. */
-const RULES: Record<string, { script: string; start(): (point: Sent) => Level | undefined }> = {
+/** Gives the level after each point of a host, if the point decides one. */
+type Rule = (point: Sent, followsHeld: boolean) => Level | undefined;
+
+const RULES: Record<string, { script: string; start(): Rule }> = {
   threshold: { script: STREAM + THRESHOLDS, start: () => (point) => levelOf(point.value) },
   filters: {
     script: `var all = ${STREAM}\nvar high = ${branch('"v" > 1', "high")}
@@ -25,8 +31,10 @@ const RULES: Record<string, { script: string; start(): (point: Sent) => Level | 
     script: `${STREAM}|stateCount(lambda: "v" > 0)|alert().crit(lambda: "state_count" >= 3)`,
     start() {
       let count = 0;
-      return ({ value }) => {
+      return ({ value }, followsHeld) => {
         count = value > 0 ? count + 1 : 0;
+        // A held point has not ended the alert's run of points.
+        if (followsHeld && value > 0 && count < 3) return undefined;
         return count >= 3 ? CRITICAL : OK;
       };
     },
@@ -48,6 +56,7 @@ const RULES: Record<string, { script: string; start(): (point: Sent) => Level | 
 
 /** Describes each history that is not sent in the very seconds of its points. `plan` has one member. */
 export function unpunctualHistories(plan: Plan): string[] {
+  if (plan.hasOldPoints) return falseRecoveries(plan);
   // Unions and windows order points by their timestamps, which such senders mix up.
   const ids = plan.sends ? ["threshold", "count"] : Object.keys(RULES);
   const tasks = ids.map((id) => ({ id, script: RULES[id].script }));
@@ -56,24 +65,65 @@ export function unpunctualHistories(plan: Plan): string[] {
     .histories();
   return (plan.agents ?? [HOSTS]).flat().flatMap((host) =>
     ids.flatMap((id) => {
-      const due = dueChanges(plan, host, RULES[id].start()).join(", ");
+      const [due, later] = HOLD_SECONDS.map((hold) =>
+        dueChanges(plan, host, RULES[id].start(), hold).join(", "),
+      );
       const sent = (histories.get(`${id} ${host}`) ?? [])
         .map(({ atMs, level }) => `${levelName(level)} at ${Math.floor(atMs / 1_000)}`)
         .join(", ");
-      return sent === due ? [] : `one server, ${id} ${host}\n  due  ${due}\n  sent ${sent}`;
+      return sent === due || sent === later
+        ? []
+        : `one server, ${id} ${host}\n  due  ${due}\n  sent ${sent}`;
     }),
   );
 }
 
-function dueChanges(plan: Plan, host: string, next: (point: Sent) => Level | undefined): string[] {
+function dueChanges(plan: Plan, host: string, next: Rule, hold: number): string[] {
   const changes: string[] = [];
   let current: Level = OK;
+  let [newest, oldSince, followsHeld] = [-Infinity, Infinity, false];
   for (let second = 0; second < plan.seconds; second++) {
     for (const point of sentBy(plan, host, second)) {
-      const level = next(point) ?? current;
+      const isOld = current !== OK && point.time < newest && newest <= second + FUTURE_SECONDS;
+      oldSince = isOld ? Math.min(oldSince, second) : Infinity;
+      const counts = !isOld || second - oldSince >= hold;
+      if (counts) [newest, oldSince] = [point.time, Infinity];
+      const level = next(point, followsHeld && !(isOld && counts));
+      if (level === undefined) continue;
+      followsHeld = !counts && level < current;
+      if (followsHeld) continue;
       if (level !== current) changes.push(`${levelName(level)} at ${second}`);
       current = level;
     }
   }
   return changes;
+}
+
+const BEHIND_STATE = {
+  duration: `${STREAM}|stateDuration(lambda: "v" > 0)|alert().crit(lambda: "state_duration" >= 3)`,
+  average: `${STREAM}|movingAverage('v', 3).as('v')${THRESHOLDS}`,
+  tumbling: `${STREAM}|window().period(4s).every(4s).align()|mean('v').as('v')${THRESHOLDS}`,
+  sliding: `${STREAM}|window().period(4s).every(2s).align()|min('v').as('v')${THRESHOLDS}`,
+  counted: `${STREAM}|window().periodCount(3).everyCount(1)|min('v').as('v')${THRESHOLDS}`,
+  all: `${STREAM}|window().period(4s).every(2s).align()${THRESHOLDS}.all()`,
+};
+
+/** Old points may delay a change, but no level is lowered further than it is without them. */
+function falseRecoveries(plan: Plan): string[] {
+  const scripts = { ...BEHIND_STATE, threshold: RULES.threshold.script, count: RULES.count.script };
+  const tasks = Object.entries(scripts).map(([id, script]) => ({ id, script }));
+  const [actual, punctual] = [plan.sends, undefined].map((sends) =>
+    new Play({ ...plan, tasks, sends }).runUntil(plan.seconds + 0.4).histories(),
+  );
+  return [...punctual].flatMap(([key, due]) => {
+    const sent = actual.get(key) ?? [];
+    const dueAt = (ms) => due.findLast(({ atMs }) => atMs < ms + 500)?.level ?? OK;
+    const isFalse = ({ atMs, level }, i) => level < sent[i - 1]?.level && level < dueAt(atMs);
+    const isStuck = (sent.at(-1)?.level ?? OK) !== due.at(-1).level;
+    if (!sent.some(isFalse) && !isStuck) return [];
+    const [wanted, got] = [due, sent].map((all) =>
+      all.map(({ atMs, level }) => `${levelName(level)} at ${Math.floor(atMs / 1_000)}`).join(", "),
+    );
+    return `one server with old points, ${key}\n  due  ${wanted}\n  sent ${got}`;
+  });
 }

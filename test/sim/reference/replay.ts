@@ -10,7 +10,7 @@ import { backlogPlan, fleetPlan, overloadPlan, type Plan, randomPlan } from "./p
 import { Play } from "./play.ts";
 import { shrink } from "./shrink.ts";
 
-const { clocks, outage, overwrites, twice } = ORDER_PLANS;
+const { clocks, old, outage, overwrites, twice } = ORDER_PLANS;
 
 export const REFERENCE_PLANS: readonly SimPlan[] = [
   simPlan("random", randomPlan, [3, 5], "Members fail and lose points, one at a time"),
@@ -20,6 +20,7 @@ export const REFERENCE_PLANS: readonly SimPlan[] = [
   simPlan("clocks", clocks, [2, 3], "The clocks of senders step"),
   simPlan("overwrites", overwrites, [2, 3], "Senders overwrite recent points"),
   simPlan("twice", twice, [2, 3], "Senders repeat their last points"),
+  simPlan("old", old, [2, 3], "Delayed copies and backfills arrive between current points"),
   simPlan("outage", outage, [2, 3], "Each member loses other points, and then restarts"),
   simPlan("partitions", partitionPlan, [2], "Two partitions share the hosts, and one host moves"),
   simPlan("moves", movesPlan, [1, 2, 3], "Hosts move between two partitions at random"),

@@ -120,7 +120,7 @@ describe.each([
   test("an alert that only one member raised still resolves after its host's clock is set back", () => {
     const fleet = new Fleet(script).write("-3600 -3601").write("+3602", [0]).wait(10);
     fleet.write(Array.from({ length: 20 }, (_, i) => `-${15 + i}`).join(" "), [1, 2]);
-    expect(fleet.histories()).toEqual(["+-"]);
+    expect(fleet.wait(60).histories()).toEqual(["+-"]);
   });
 
   // A single server repeats the incident. A cluster may recognize the replay.

@@ -1,0 +1,250 @@
+/** An old point does not at once lower a level that a newer point of its series has set. */
+
+import { describe, expect, test } from "bun:test";
+import { levelName } from "#alert/level.ts";
+import { NOW_S, Server } from "../node-scripts.ts";
+
+const DAY = 86_400;
+const HIGH = `.crit(lambda: "v" > 90)`;
+const alert = (nodes = "", condition = HIGH, groups = "'host'") =>
+  `stream|from().measurement('m').groupBy(${groups})${nodes}
+    |alert()${condition}.stateChangesOnly().topic('t')`;
+
+class Sender {
+  readonly #earlier = [];
+
+  constructor(script = alert(), options = {}) {
+    this.server = new Server(script, options);
+  }
+
+  get nowS() {
+    return this.server.site.clock.now().ms / 1_000;
+  }
+
+  /** Writes points with these timestamps at once. */
+  write(value, times, tags = "host=a") {
+    const lines = times.map((time) => `m,${tags} v=${value} ${time}000000000\n`);
+    return this.server.write(lines.join(""), 0);
+  }
+
+  /** Reports in real time, from a clock that is `offsetS` ahead. */
+  async report(value, count, { everyS = 10, offsetS = 0 } = {}) {
+    for (let i = 0; i < count; i++) {
+      await this.write(value, [this.nowS + offsetS]);
+      await this.wait(everyS);
+    }
+  }
+
+  backfill(value, tags?) {
+    const times = Array.from({ length: 600 }, (_, i) => NOW_S - DAY + i);
+    return this.write(value, times, tags);
+  }
+
+  wait(seconds) {
+    return this.server.write("", seconds);
+  }
+
+  async restart() {
+    this.#earlier.push(...this.server.site.alerts.events);
+    await this.server.restart();
+  }
+
+  get levels() {
+    const events = [...this.#earlier, ...this.server.site.alerts.events];
+    return events.map(({ level }) => levelName(level)).join(" ");
+  }
+}
+
+describe.each([
+  ["a threshold", alert()],
+  ["a new tag", alert("|default().tag('site', 'x')")],
+  [".for()", alert("", `${HIGH}.for(20s)`)],
+  ["changeDetect", alert("|changeDetect('v')")],
+  [
+    "stateDuration",
+    alert(`|stateDuration(lambda: "v" > 90)`, `.crit(lambda: "state_duration" >= 60)`),
+  ],
+  ["stateCount", alert(`|stateCount(lambda: "v" > 90)`, `.crit(lambda: "state_count" >= 6)`)],
+  ["a moving average", alert("|movingAverage('v', 4).as('v')")],
+  ["a tumbling window", alert("|window().period(30s).every(30s)|mean('v').as('v')")],
+  ["a sliding window", alert("|window().period(40s).every(10s)|mean('v').as('v')")],
+  ["a window for each point", alert("|window().period(40s).every(0s)|min('v').as('v')")],
+  ["the last point of a window", alert("|window().period(30s).every(30s)|last('v').as('v')")],
+  ["a count window", alert("|window().periodCount(4).everyCount(2)|mean('v').as('v')")],
+  ["all points of a window", alert("|window().period(30s).every(30s)", `${HIGH}.all()`)],
+])("with %s", (_, script) => {
+  test.each([
+    ["a backfill", (sender) => sender.backfill(40)],
+    ["a delayed copy of a write", (sender) => sender.write(40, [NOW_S])],
+  ])("%s resolves nothing, and the real recovery follows", async (_, disturb) => {
+    const sender = new Sender(script);
+    await sender.report(40, 4);
+    await sender.report(97, 14);
+    await disturb(sender);
+    await sender.report(97, 15);
+    expect(sender.levels).toBe("CRITICAL");
+    await sender.report(40, 7);
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+});
+
+test("a newer healthy point resolves the alert at once, although an old one is held", async () => {
+  const sender = new Sender();
+  await sender.report(97, 2);
+  await sender.backfill(40);
+  await sender.write(40, [sender.nowS]);
+  expect(sender.levels).toBe("CRITICAL OK");
+});
+
+test("a delayed copy of a write with several series of one group resolves nothing", async () => {
+  const sender = new Sender();
+  const write = (value, time) =>
+    sender.server.write(`m,host=a,cpu=0 v=${value} ${time}\nm,host=a,cpu=1 v=${value} ${time}\n`);
+  await write(97, `${NOW_S}000000000`);
+  await write(40, `${NOW_S - 10}000000000`);
+  expect(sender.levels).toBe("CRITICAL");
+});
+
+test("an old point does not restart the wait of a pending alert", async () => {
+  const sender = new Sender(alert("", `${HIGH}.for(30s)`));
+  await sender.report(97, 3);
+  await sender.backfill(40);
+  await sender.report(97, 1);
+  expect(sender.levels).toBe("CRITICAL");
+});
+
+test("a sender with a long interval gets two intervals for its next point", async () => {
+  const sender = new Sender();
+  await sender.report(40, 3, { everyS: 300 });
+  await sender.write(97, [sender.nowS]);
+  await sender.backfill(40);
+  await sender.wait(599);
+  expect(sender.levels).toBe("CRITICAL");
+  await sender.wait(2);
+  expect(sender.levels).toBe("CRITICAL OK");
+});
+
+test("a backfill resolves nothing if it is the first write after a restart", async () => {
+  const sender = new Sender();
+  await sender.report(97, 2);
+  await sender.restart();
+  await sender.backfill(40);
+  await sender.report(97, 10);
+  expect(sender.levels).toBe("CRITICAL");
+});
+
+test("a backfill of one series does not make the host's other series missing", async () => {
+  const sender = new Sender(alert("", `${HIGH}.missingData('resolve', 30s)`, "'host', 'path'"));
+  const report = async (paths) => {
+    for (let i = 0; i < 8; i++) {
+      for (const [path, value] of Object.entries(paths))
+        await sender.write(value, [sender.nowS], `host=a,path=${path}`);
+      await sender.wait(10);
+    }
+  };
+  await report({ data: 97, var: 40 });
+  await sender.backfill(40, "host=a,path=var");
+  await report({ data: 97, var: 40 });
+  expect(sender.levels).toBe("CRITICAL");
+  await report({ var: 40 });
+  expect(sender.levels).toBe("CRITICAL OK");
+});
+
+describe("a correct sender", () => {
+  test("recovers a minute after its clock was set back, and its next incident is not delayed", async () => {
+    const sender = new Sender();
+    await sender.report(97, 3);
+    await sender.report(40, 6, { offsetS: -3_600 });
+    expect(sender.levels).toBe("CRITICAL");
+    for (const value of [40, 97, 40]) await sender.report(value, 1, { offsetS: -3_600 });
+    expect(sender.levels).toBe("CRITICAL OK CRITICAL OK");
+  });
+
+  test.each([
+    ["a threshold", alert()],
+    ["stateCount", alert(`|stateCount(lambda: "v" > 90)`, `.crit(lambda: "state_count" >= 1)`)],
+  ])(
+    "that reports only changes recovers with %s after its clock was set back",
+    async (_, script) => {
+      const sender = new Sender(script);
+      await sender.report(97, 1, { everyS: DAY });
+      await sender.report(40, 1, { everyS: 7_200 });
+      await sender.report(97, 1);
+      await sender.report(40, 1, { everyS: 59, offsetS: -3_600 });
+      expect(sender.levels).toBe("CRITICAL OK CRITICAL");
+      await sender.wait(2);
+      expect(sender.levels).toBe("CRITICAL OK CRITICAL OK");
+    },
+  );
+
+  test("that reports only changes recovers although the server restarts meanwhile", async () => {
+    const sender = new Sender();
+    await sender.report(97, 1);
+    await sender.report(40, 1, { offsetS: -3_600 });
+    await sender.restart();
+    await sender.wait(61);
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("stays firing if its held recovery is followed by another failure", async () => {
+    const sender = new Sender();
+    await sender.report(97, 1);
+    for (const value of [40, 97]) await sender.report(value, 1, { offsetS: -3_600 });
+    await sender.wait(600);
+    expect(sender.levels).toBe("CRITICAL");
+  });
+
+  test("recovers at once after a timestamp from the future", async () => {
+    const sender = new Sender();
+    await sender.report(97, 1, { offsetS: 3_600 });
+    await sender.write(40, [sender.nowS]);
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("recovers at once if it overwrites its newest point", async () => {
+    const sender = new Sender();
+    for (const value of [97, 40]) await sender.write(value, [NOW_S]);
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("with a slow clock lowers the level that another series of its group has set", async () => {
+    const sender = new Sender();
+    await sender.write(97, [NOW_S], "host=a,agent=1");
+    await sender.write(40, [NOW_S - 600], "host=a,agent=2");
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("gets the finished incident of its backlog sent, although the present came first", async () => {
+    const sender = new Sender();
+    await sender.write(40, [NOW_S]);
+    await sender.write(97, [NOW_S - 100]);
+    await sender.write(40, [NOW_S - 90]);
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("that keeps repeating old points recovers behind a window", async () => {
+    const sender = new Sender(alert("|window().period(30s).every(30s)|max('v').as('v')"));
+    for (const value of [...Array(7).fill(97), ...Array(15).fill(40)]) {
+      await sender.write(0, [sender.nowS - 120]);
+      await sender.report(value, 1);
+    }
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("with a slow clock delays no recovery of a window that it shares", async () => {
+    const sender = new Sender(alert("|window().period(10s).every(10s)|max('v').as('v')", HIGH, ""));
+    for (const value of [97, 97, 40, 40]) {
+      await sender.write(value, [sender.nowS]);
+      await sender.write(0, [sender.nowS - 45, sender.nowS - 40], "host=b");
+      await sender.wait(10);
+    }
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+});
+
+test("in a replay, the last point sets the level", async () => {
+  const sender = new Sender(alert(), { name: "replay-1" });
+  await sender.write(97, [NOW_S]);
+  await sender.write(40, [NOW_S - 10]);
+  expect(sender.levels).toBe("CRITICAL OK");
+});
