@@ -18,7 +18,10 @@ export interface ApiRequest {
   /** The value to send, or `undefined` for no body. */
   readonly body: unknown;
   readonly signal: AbortSignal | undefined;
+  readonly headers: Preconditions | undefined;
 }
+
+export type Preconditions = { readonly "If-Match"?: string; readonly "If-None-Match"?: "*" };
 
 /** Sends a request. Resolves to the decoded response body, and rejects for an error status. */
 export type Transport = (request: ApiRequest) => Promise<unknown>;
@@ -32,6 +35,7 @@ export type UrlOptions<K extends EndpointKey> = {
 
 export type CallOptions<K extends EndpointKey> = UrlOptions<K> & {
   readonly signal?: AbortSignal | undefined;
+  readonly headers?: Preconditions | undefined;
 } & (RequestBody<K> extends undefined ? unknown : { readonly body: RequestBody<K> });
 
 /** The options can be omitted if none of them is required. */
@@ -50,13 +54,14 @@ interface AnyOptions {
   readonly query?: object;
   readonly body?: unknown;
   readonly signal?: AbortSignal;
+  readonly headers?: Preconditions;
 }
 
 export function createClient(transport: Transport): ApiClient {
   const call = (key: string, options: AnyOptions = {}): Promise<unknown> => {
     const method = key.slice(0, key.indexOf(" "));
-    const { body, signal } = options;
-    return transport({ method, path: encodePath(key, options), body, signal });
+    const { body, headers, signal } = options;
+    return transport({ method, path: encodePath(key, options), body, headers, signal });
   };
   return { call } as ApiClient;
 }

@@ -225,6 +225,7 @@ export const endpoints = {
       team: string(
         "The team whose definitions are returned. By default, the definitions that belong to no team are returned.",
       ),
+      only: list(string(), "Returns only these definitions, each written as `KIND KEY`."),
     }),
     response: object({ definitions: map(list(options())) }),
   },
@@ -310,6 +311,7 @@ export const endpoints = {
       directory: string(
         "An identifier of the directory that is being applied. `kapacitor export` uses it later to recognize that directory.",
       ),
+      comment: string("A text for the history of changes, such as a commit."),
     }),
     body: DesiredState,
     response: Applied,

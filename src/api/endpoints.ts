@@ -6,6 +6,7 @@ import { endpoints as alertRoutes } from "./alert-routes.ts";
 import { endpoints as alertSources } from "./alert-sources.ts";
 import { endpoints as alertmanager } from "./alertmanager.ts";
 import { endpoints as backtests } from "./backtests.ts";
+import { endpoints as changes } from "./changes.ts";
 import { endpoints as cluster } from "./cluster.ts";
 import { endpoints as config } from "./config.ts";
 import { endpoints as definitions } from "./definitions.ts";
@@ -43,6 +44,7 @@ export const SECTIONS = {
   "On-call": oncall,
   "On-call report": oncallReport,
   "Sets of definitions": definitions,
+  Changes: changes,
   Scripts: scripts,
   "Rule files": ruleFiles,
   Backtests: backtests,

@@ -1,6 +1,7 @@
 /** Incidents, which are derived from the history. Any of its alerts identifies an incident. */
 
 import { type Static, Type } from "@sinclair/typebox";
+import { relatedChanges } from "./changes.ts";
 import { type Endpoints, query } from "./endpoint.ts";
 import { Mark } from "./history.ts";
 import { boolean, integer, string, time } from "./scalars.ts";
@@ -57,6 +58,7 @@ export const Incident = named("Incident", {
   ),
   timeline: list(IncidentEntry, "The entries, oldest first."),
   markdown: string(),
+  changes: relatedChanges,
 });
 export type Incident = Static<typeof Incident>;
 

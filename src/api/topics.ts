@@ -2,6 +2,7 @@
 
 import type { Static } from "@sinclair/typebox";
 import { Ack } from "./acks.ts";
+import { relatedChanges } from "./changes.ts";
 import { type Endpoints, pattern, query } from "./endpoint.ts";
 import { AlertNotifications } from "./notifications.ts";
 import { PendingAlert } from "./rule-status.ts";
@@ -298,6 +299,7 @@ export const endpoints = {
       explanation: optional(
         string("A sentence that explains who was notified, and why any other recipients were not."),
       ),
+      changes: relatedChanges,
       evaluations: list(Evaluation),
       overruled: optional(list(object({ time: time(), level: string(), reason: string() }))),
       pending: optional(PendingAlert),

@@ -6,7 +6,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { decoder } from "#lib/decoder.ts";
+import { decoder, oneOf } from "#lib/decoder.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { exactJsonKind } from "#storage/exact-json.ts";
@@ -15,8 +15,15 @@ import { Step } from "./steps.ts";
 
 const Steps = Type.Unsafe<readonly Step[]>(Type.Array(Step));
 
-/** Who requested the apply, for the audit log. */
-const Origin = Type.Object({ user: Type.String(), address: Type.String() });
+/** Who requested a change and how, for the audit log and the history. */
+const Origin = Type.Object({
+  user: Type.String(),
+  address: Type.String(),
+  via: Type.Optional(oneOf(["ui", "api", "apply", "load"])),
+  comment: Type.Optional(Type.String()),
+  /** The change whose version is restored. */
+  restores: Type.Optional(Type.String()),
+});
 export type Origin = Static<typeof Origin>;
 
 const Intent = Type.Object({

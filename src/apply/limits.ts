@@ -54,3 +54,13 @@ export const TOPIC_HINTS_MAX = 100;
 
 /** Maximum definitions whose last applied version is remembered for `export`. */
 export const APPLIED_VERSIONS_MAX = 50_000;
+
+/** How long a change stays in the history. The last one of each definition is kept for good. */
+export const CHANGES_KEPT_MS = 366 * 24 * 3_600_000;
+
+/** Maximum size of the history, compressed and in base64, and maximum records that hold it. */
+export const CHANGES_LENGTH_MAX = 16 * 1024 * 1024;
+export const CHANGE_PACKS_MAX = 10_000;
+
+/** Longer comments of a change are cut. */
+export const CHANGE_COMMENT_LENGTH_MAX = 1_000;

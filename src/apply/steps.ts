@@ -70,7 +70,7 @@ export function stepsOf(
   });
 }
 
-function versionOf(definition: Definition | undefined): Version {
+export function versionOf(definition: Definition | undefined): Version {
   if (definition === undefined) return null;
   const { kind, body, team } = definition;
   return { body, isShared: kind !== "task" || body["cluster"] === true, ...(team && { team }) };

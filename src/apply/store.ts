@@ -38,6 +38,8 @@ export interface ExecuteOptions {
    * services that handlers use.
    */
   readonly isForced: boolean;
+  /** Set for a restore, which counts as an edit on the server and not as the content of a file. */
+  readonly isRestore?: boolean;
 }
 
 export interface DefinitionEdit extends ExecuteOptions {

@@ -18,6 +18,8 @@ import { put, remove } from "#storage/store.ts";
 import { stamp } from "#tasks/task-store.ts";
 import { ApplyLock, type ApplyLockDeps, applyClaims } from "./apply-lock.ts";
 import { executeSteps, type StepFailure } from "./execute.ts";
+import { verbOf } from "./history/entry.ts";
+import { savedEdits } from "./history/saved-edits.ts";
 import {
   INTENT_KEY,
   type Intent,
@@ -203,11 +205,14 @@ export class Transactions {
         deps.log.error("an apply was not rolled back completely", { err: describe(failures) });
       return { isRollback: true, failures };
     }
-    const cause = await executeSteps(steps, deps, { isAtomic: true, isForced }).then(
-      describe,
-      errorMessage,
-    );
-    if (cause === "") return { isRollback: false, failures: [] };
+    const { id, origin } = intent;
+    const options = { isAtomic: true, isForced, isRestore: origin.restores !== undefined };
+    const cause = await executeSteps(steps, deps, options).then(describe, errorMessage);
+    if (cause === "") {
+      // While the intent exists, so that a kill cannot lose the entries.
+      await deps.changeLog.record(origin, await savedEdits(intent.steps, deps), id);
+      return { isRollback: false, failures: [] };
+    }
     deps.log.warn("rolling back an apply", { err: cause });
     const rollback = { ...intent, steps: reversed(intent.steps), isRollback: true };
     await store(rollback);
@@ -285,10 +290,12 @@ export class Transactions {
   /** The request of an interrupted apply never got as far as its audit entries. */
   #audit({ origin, steps }: Intent): void {
     const log = this.#deps.log.with({ service: AUDIT_SERVICE });
-    for (const { kind, key, before, after } of steps) {
-      const verb = after === null ? "delete" : before === null ? "create" : "change";
+    for (const step of steps) {
+      const { kind, key } = step;
+      const verb = verbOf(step) ?? "change";
       log.info("change", {
-        ...origin,
+        user: origin.user,
+        address: origin.address,
         action: "applyDefinitions",
         object: DESCRIPTORS[kind].apiPath(key),
         verb,

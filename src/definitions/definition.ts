@@ -37,7 +37,8 @@ export function areEqual(a: Definition | undefined, b: Definition | undefined): 
 }
 
 /** Identifies a definition among those of all kinds. */
-export const idOf = ({ kind, key }: Pick<Definition, "kind" | "key">): string => `${kind} ${key}`;
+export const idOf = ({ kind, key }: Readonly<Record<"kind" | "key", string>>): string =>
+  `${kind} ${key}`;
 
 /** Normalizes the byte order mark and line endings as reading the script from a file would. */
 export function normalizeScript(script: string): string {

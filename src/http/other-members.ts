@@ -3,7 +3,7 @@
 import { formatNames } from "#lib/format-names.ts";
 import { definitionsOfOthers } from "#tasks/cluster/local-definitions.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
-import { isFromBrowser } from "./middleware/owned-edits.ts";
+import { isFromBrowser } from "./middleware/preconditions.ts";
 
 /**
  * Scripts for InfluxData Kapacitor expect a task or template to exist on one member. The text has no

@@ -33,12 +33,13 @@ import {
   stableUri,
 } from "./middleware/request-path.ts";
 import { ResponseCache } from "./middleware/response-cache.ts";
+import { editTracked, kindServedBy, readTagged } from "./middleware/tracked-edits.ts";
 import { bodyValidator, queryValidator } from "./middleware/validate.ts";
 import { recordRejection } from "./middleware/write-errors.ts";
 import { pagerAt, pagerErrorResponse, rejectUnsupported } from "./pagers/pager-errors.ts";
 import { resources } from "./resources/registry.ts";
 import { jsonResponse } from "./response.ts";
-import { pathsOf, type Route, type RouteRequest } from "./route.ts";
+import { pathsOf, type Route } from "./route.ts";
 import type { HttpServices } from "./services.ts";
 import {
   awaitsChallenge,
@@ -66,6 +67,12 @@ interface Shared {
 
 interface RequestScope extends Shared {
   readonly visit: RoutedVisit;
+}
+
+/** The kind of the definition that an endpoint serves, for its owner and for its history. */
+interface Kinds {
+  readonly owned: ReturnType<typeof kindEditedBy>;
+  readonly tracked: ReturnType<typeof kindServedBy>;
 }
 
 const CONFIG = { strictPath: true, handler: { standardHostname: false } };
@@ -167,7 +174,11 @@ function plainUrl(request: Request): Request {
 function addRoute(plugin: Elysia, route: Route): void {
   const operation = operationOf(route.key);
   const { method, path, pattern, query, body, consumes } = operation;
-  const edited = kindEditedBy(route.key);
+  const withKinds = {
+    ...operation,
+    owned: kindEditedBy(route.key),
+    tracked: kindServedBy(route.key),
+  };
   const validators = {
     ...(query && { query: queryValidator(query) }),
     ...(body && consumes === undefined && !route.readsBody && { body: bodyValidator(body, route) }),
@@ -213,10 +224,7 @@ function addRoute(plugin: Elysia, route: Route): void {
         const warnings: string[] = [];
         const warn = (...more: readonly string[]): void => void warnings.push(...more);
         const call = Object.assign(callOf(request), { query, body, warn });
-        const run = (): Promise<Response> => respond(route, operation, call, shared);
-        const response = await (edited
-          ? editOwned(edited, call, shared.services.transactions.services, run)
-          : run());
+        const response = await respond(route, withKinds, call, shared);
         const warning = warnings.filter(Boolean).join("; ");
         if (warning !== "") response.headers.set(WARNING_HEADER, headerText(warning));
         return response;
@@ -228,23 +236,28 @@ function addRoute(plugin: Elysia, route: Route): void {
 
 async function respond(
   route: Route,
-  operation: Operation,
-  call: RouteRequest & Target,
+  operation: Operation & Kinds,
+  call: Parameters<typeof editOwned>[1] & Target,
   { services, cache, throttle }: Shared,
 ): Promise<Response> {
   const isList = operation.method === "GET" && !/\/[:*][^/]*$/.test(operation.pattern);
   const turn = isList ? throttle.acquire() : undefined;
   if (turn !== undefined) await turn;
-  const handle = (): unknown => {
-    if (operation.owner !== undefined) authorizeTarget(operation.owner, call, services);
-    return route.handler(call, services);
-  };
-  const run = async (): Promise<Response> => responseOf(await handle(), operation);
-  if (!isAudited(operation)) return operation.cacheable ? cache.respond(call, run) : run();
+  const { owned, tracked } = operation;
+  const handle = async (): Promise<unknown> => route.handler(call, services);
+  if (operation.owner !== undefined) authorizeTarget(operation.owner, call, services);
+  if (!isAudited(operation)) {
+    const run = async (): Promise<Response> => responseOf(await handle(), operation);
+    if (tracked) return readTagged(tracked, call, services, run);
+    return operation.cacheable ? cache.respond(call, run) : run();
+  }
   try {
-    const reply = await handle();
-    const response = responseOf(reply, operation);
-    auditRequest(services.log, call, operation, { status: response.status, reply });
+    const edit = owned ? () => editOwned(owned, call, services, handle) : handle;
+    const result = tracked
+      ? await editTracked(tracked, call, services, edit)
+      : { reply: await edit() };
+    const response = responseOf(result.reply, operation);
+    auditRequest(services.log, call, operation, { status: response.status, ...result });
     return response;
   } catch (error) {
     auditRequest(services.log, call, operation, errorResponse(error));

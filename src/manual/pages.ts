@@ -6,6 +6,7 @@ import apiPage from "../../docs/api.md" with { type: "text" };
 import apiReferencePage from "../../docs/api-reference.md" with { type: "text" };
 import authenticationPage from "../../docs/authentication.md" with { type: "text" };
 import beingOnCallPage from "../../docs/being-on-call.md" with { type: "text" };
+import changesPage from "../../docs/changes.md" with { type: "text" };
 import chatPage from "../../docs/chat.md" with { type: "text" };
 import clusterPage from "../../docs/cluster.md" with { type: "text" };
 import clusterEncryptionPage from "../../docs/cluster-encryption.md" with { type: "text" };
@@ -109,6 +110,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["api-reference.md", apiReferencePage],
   ["authentication.md", authenticationPage],
   ["being-on-call.md", beingOnCallPage],
+  ["changes.md", changesPage],
   ["chat.md", chatPage],
   ["cluster.md", clusterPage],
   ["cluster-encryption.md", clusterEncryptionPage],

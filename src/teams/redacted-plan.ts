@@ -15,6 +15,7 @@ import { redactScript, redactVars } from "#handlers/redaction/script.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { forbidden } from "#lib/request-error.ts";
+import { FOR_READERS, type RedactionStyle } from "#lib/secrets/redact.ts";
 
 const NOT_COMPARED = "secrets were not compared, because that needs the permission api";
 
@@ -27,10 +28,10 @@ export async function redactedPlan(
   if (routing !== undefined) throw forbidden(`${routing.path} needs the permission api`);
   const definitions = state.definitions.map((one) => ({
     ...one,
-    body: redactBody(one.kind, one.body, services),
+    body: forReaders(one.kind, one.body, services),
   }));
   const plan = await planState({ ...state, definitions }, services, (kind, row) =>
-    kind === "alertmanager" ? undefined : redactBody(kind, row, services),
+    kind === "alertmanager" ? undefined : forReaders(kind, row, services),
   );
   if (Bun.deepEquals(definitions, state.definitions)) return plan;
   const { notes, warnings } = plan;
@@ -39,32 +40,45 @@ export async function redactedPlan(
 
 /** True if the definition has anything that a reader would not see. */
 export function hasSecrets({ kind, body }: Definition, services: DefinitionServices): boolean {
-  return encodeJson(redactBody(kind, body, services)) !== encodeJson(body);
+  return encodeJson(forReaders(kind, body, services)) !== encodeJson(body);
 }
 
-/** Hides what the API's lists hide from a reader. Accepts a stored row, or a file that may be invalid. */
-function redactBody(kind: string, body: JsonRecord, { tasks }: DefinitionServices): JsonRecord {
-  if (kind === "handler") return redactNotifier(body);
+/** Hides what the API's lists hide from a reader. */
+function forReaders(kind: string, body: JsonRecord, { tasks }: DefinitionServices): JsonRecord {
+  return redactBody(
+    kind,
+    body,
+    (isRecord(body["vars"]) && tasks.get(text(body, "id"))?.script) || "",
+  );
+}
+
+/**
+ * Accepts a stored row, or a file that may be invalid. The file of a template's task lacks the
+ * script, which tells which vars are secret, so that is given as `template`.
+ */
+export function redactBody(
+  kind: string,
+  body: JsonRecord,
+  template: string,
+  style: RedactionStyle = FOR_READERS,
+): JsonRecord {
+  if (kind === "handler") return redactNotifier(body, style);
   const { announce, kept, script, vars, ways } = body;
   const redacted = { ...body };
-  if (typeof script === "string") redacted["script"] = redactScript(script).text;
-  if (isRecord(vars)) {
-    // The file of a template's task lacks the script, which tells which vars are secret.
-    const source = text(body, "script") || (tasks.get(text(body, "id"))?.script ?? "");
-    redacted["vars"] = redactVars(vars, source);
-  }
-  if (isRecord(announce)) redacted["announce"] = redactNotifier(announce);
+  if (typeof script === "string") redacted["script"] = redactScript(script, style).text;
+  if (isRecord(vars)) redacted["vars"] = redactVars(vars, text(body, "script") || template, style);
+  if (isRecord(announce)) redacted["announce"] = redactNotifier(announce, style);
   if (Array.isArray(ways))
-    redacted["ways"] = ways.map((one) => (isRecord(one) ? redactNotifier(one) : one));
+    redacted["ways"] = ways.map((one) => (isRecord(one) ? redactNotifier(one, style) : one));
   // Apart from time off, a person's own edits hold phone numbers and other addresses.
   if (kind === "person" && Array.isArray(kept))
     redacted["kept"] = kept.filter((one) => typeof one === "string");
   return redacted;
 }
 
-function redactNotifier(notifier: JsonRecord): JsonRecord {
+function redactNotifier(notifier: JsonRecord, style: RedactionStyle): JsonRecord {
   const { kind, options } = notifier;
   return options === undefined
     ? notifier
-    : { ...notifier, options: redactOptions(String(kind), options) };
+    : { ...notifier, options: redactOptions(String(kind), options, style) };
 }

@@ -95,6 +95,8 @@ test("for every operation, a team's caller is admitted like a reader, except for
     "POST /backtests",
     "POST /backtests/case",
     "POST /backtests/preview",
+    "POST /changes/:id/preview",
+    "POST /changes/:id/restore",
     "POST /definitions/apply",
     "POST /definitions/plan",
     "POST /oncall/swaps",

@@ -88,6 +88,9 @@ const ADMITTED = {
   "POST /definitions/plan": ["", state],
   "POST /definitions/redacted-plan": ["host reader responder"],
   "POST /definitions/apply": ["", state],
+  "POST /changes/:id/preview": ["", { undo: true }, ({ change }) => `/changes/${change}/preview`],
+  "POST /changes/:id/restore": ["", { undo: true }, ({ change }) => `/changes/${change}/restore`],
+  "DELETE /changes/:id": [""],
   "POST /scripts/recipients": ["host responder"],
   "POST /scripts/advise": ["host responder"],
   "POST /scripts/vet": ["host responder"],
@@ -214,7 +217,10 @@ async function world() {
   await must("POST", "/check-ins/web?every=1h&label=team=web");
   const { id: swap } = await must("POST", "/oncall/swaps", { rota: "web", who: "web" });
   const { revision } = await must("GET", "/alerts/routes/file");
-  return { send, swap, revision };
+  await must("POST", "/tasks", { id: "old", ...RUNS });
+  await must("DELETE", "/tasks/old");
+  const { changes } = await must("GET", "/changes");
+  return { send, swap, revision, change: changes[0].id };
 }
 
 const writing = Object.keys(endpoints).filter((key) => !/^(GET|HEAD) /.test(key));

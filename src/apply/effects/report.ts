@@ -12,6 +12,8 @@ import type { ConfigSource } from "#alertmanager/source.ts";
 import type { NotifiedChange } from "#api/definitions.ts";
 import { idOf } from "#definitions/definition.ts";
 import type { StatePlan } from "../apply.ts";
+import { pendingEdits } from "../history/export-base.ts";
+import { undoneBy } from "../history/undone-edits.ts";
 import type { DefinitionServices } from "../ports.ts";
 import {
   affectsPaging,
@@ -52,8 +54,9 @@ export async function reportEffects(
 ): Promise<EffectReport> {
   const { changes, declared, isEdit } = plan;
   try {
-    const undone = (isEdit ? [] : changes)
-      .flatMap((change) => services.owners.uiEdits.undoneBy(change) ?? [])
+    const edits = isEdit || changes.length === 0 ? undefined : pendingEdits(services);
+    const undone = changes
+      .flatMap((change) => undoneBy(change, edits?.get(idOf(change)) ?? []) ?? [])
       .map(unstated);
     const touched = [...declared, ...changes.flatMap(({ after, before }) => after ?? before ?? [])];
     const routesHealth = touched.some(routesHealthAlerts);

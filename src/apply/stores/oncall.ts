@@ -10,8 +10,10 @@ export const person: DefinitionStore = {
       ...one,
       kept: [...oncall.enteredTimeOff(one.id), ...oncall.contactEdits(one.id)],
     })),
-  set: ({ key, body }, { oncall }) =>
-    (body ? oncall.savePerson(body, "file") : oncall.deletePerson(key)).then(errorOfEdit),
+  set: ({ key, body, isRestore }, { oncall }) =>
+    (body ? oncall.savePerson(body, isRestore ? "api" : "file") : oncall.deletePerson(key)).then(
+      errorOfEdit,
+    ),
 };
 
 export const rota: DefinitionStore = {

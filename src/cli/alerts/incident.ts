@@ -26,5 +26,10 @@ export async function showIncident(
     await api.call("POST /alerts/incident/notes", { body });
   }
   const incident = await api.call("GET /alerts/incident", { query });
-  report(context, incident, incident.markdown.split("\n"));
+  const { changeLines } = await import("./trace.ts");
+  const changes = changeLines(incident.changes, environment.timeZone);
+  report(context, incident, [
+    ...incident.markdown.split("\n"),
+    ...(changes.length > 0 ? ["", ...changes] : []),
+  ]);
 }

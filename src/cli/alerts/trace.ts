@@ -2,6 +2,7 @@
 
 import { contactOf, isOfRota, shownName } from "#alert/handlers/receiver-name.ts";
 import { decodeReason } from "#alert/traces/trace-reasons.ts";
+import { authorText, changeText } from "#api/change-text.ts";
 import type { ResponseBody } from "#api/endpoints.ts";
 import type { CommandContext } from "../command.ts";
 import { formatLocalTime } from "../output/output.ts";
@@ -98,4 +99,16 @@ function resultOf({ handler, reason, stage, verdict }: Step): string {
 function reasonOf({ reason, verdict }: Step): string {
   if (verdict === "failed") return decodeReason(reason).detail || reason;
   return reason === QUEUED || reason === verdict ? "" : reason;
+}
+
+/** Lists the changes from the day before an incident. */
+export function changeLines(
+  changes: Trace["changes"],
+  timeZone: string | undefined,
+): readonly string[] {
+  const lines = (changes ?? []).map(
+    (one) =>
+      `- ${formatLocalTime(one.time, timeZone)}: ${changeText(one)} ${authorText(one)} (${one.id})`,
+  );
+  return lines.length === 0 ? [] : ["Changes in the day before:", "", ...lines, ""];
 }

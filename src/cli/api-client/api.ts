@@ -96,6 +96,7 @@ export interface ApiOptions {
 }
 
 interface RequestOptions {
+  readonly headers?: ApiRequest["headers"];
   readonly body?: unknown;
   readonly signal?: AbortSignal | undefined;
   readonly accept?: string | undefined;
@@ -260,9 +261,9 @@ export class ApiClient {
     return { received, total: total ?? received };
   }
 
-  async #json(key: EndpointKey, { method, path, body, signal }: ApiRequest): Promise<unknown> {
+  async #json(key: EndpointKey, { method, path, ...options }: ApiRequest): Promise<unknown> {
     const patience = UNTIMED.includes(key) && ({ timeout: false } as const);
-    return this.#read(key, await this.#send(method, path, { body, signal, ...patience }));
+    return this.#read(key, await this.#send(method, path, { ...options, ...patience }));
   }
 
   async #read(key: EndpointKey, response: Response): Promise<unknown> {
@@ -336,6 +337,7 @@ export class ApiClient {
         method,
         headers: {
           "User-Agent": "KapacitorClient",
+          ...extra.headers,
           ...(accept === undefined ? {} : { Accept: accept }),
           ...(this.#authorization === undefined ? {} : { Authorization: this.#authorization }),
           ...(body === undefined ? {} : { "Content-Type": "application/json" }),

@@ -63,6 +63,7 @@ export class DryRun {
 
 const READS_ONLY: ReadonlySet<EndpointKey> = new Set([
   "POST /alerts/silences/preview",
+  "POST /changes/:id/preview",
   "POST /definitions/check",
   "POST /definitions/plan",
   "POST /definitions/redacted-plan",
@@ -88,6 +89,7 @@ const STEPS: {
       return { task: params.id, status: body.status };
     return check(call, { tasks: [changedTask(old, body)] }, `change task ${params.id}`);
   },
+  "DELETE /changes/:id": ({ params }) => `erase a version of the change ${params.id}`,
   "DELETE /tasks/:id": ({ params }) => `delete task ${params.id}`,
   "POST /tasks/:id/reset": ({ params }) => `reset task ${params.id}`,
   "POST /templates": ({ body }, call) =>

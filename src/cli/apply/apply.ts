@@ -23,6 +23,7 @@ import { sourceOf } from "./from-files.ts";
 
 export interface ApplyOptions extends StateOptions {
   readonly skipConfirmation: boolean;
+  readonly comment?: string | undefined;
   readonly changed?: boolean | undefined;
   readonly strict?: boolean | undefined;
   readonly "strict-all"?: boolean | undefined;
@@ -58,7 +59,7 @@ export async function applyOnce(
     const confirmed = await confirmDeletions(changes, context.environment.confirm);
     read = { ...read, state: { ...read.state, "confirmed-deletions": confirmed } };
   }
-  const applied = await requestApply(read, context);
+  const applied = await requestApply(read, context, options.comment);
   await printWarnings(context, withoutErrors(applied));
   const { changes } = applied;
   const lines = changes.map(({ change, kind, name }) => `${DONE[change]} ${kind} ${name}`);

@@ -18,7 +18,13 @@ import { updateRecord } from "./export-record.ts";
 import { readRoutes } from "./export-routes.ts";
 import { extraSettingOf } from "./export-rules.ts";
 import { teamOf } from "./from-files.ts";
-import { readOtherMembers, readOwners, readServer, withLocalDefinitions } from "./from-server.ts";
+import {
+  readOtherMembers,
+  readOwners,
+  readServer,
+  requireSecretAccess,
+  withLocalDefinitions,
+} from "./from-server.ts";
 import { writeFiles } from "./write-files.ts";
 
 export interface ExportArgs {
@@ -51,6 +57,8 @@ export async function exportTo(
   const rules = args.rules === true;
   const skipsAdHocSilences = args["skip-ad-hoc-silences"] === true;
   const plan = await planExport(directory, from, { nowMs, only, rules, team, skipsAdHocSilences });
+  const selected = plan.decisions.flatMap(({ actual }) => actual ?? []);
+  if (backup === undefined && team === undefined) await requireSecretAccess(api, selected);
   const isIdle = plan.decisions.every(({ outcome }) => outcome === "unknown");
   if (isIdle && plan.skipped === 0 && from.definitions.length > 0)
     throw new Error(`nothing in ${source} matches ${only}; omit -only to export everything`);

@@ -1,6 +1,6 @@
 /** Formats a plan for the terminal. */
 
-import type { Plan, PlannedChange } from "#api/definitions.ts";
+import type { ChangedFile, Plan, PlannedChange } from "#api/definitions.ts";
 import { diffLines } from "#lib/diff-lines.ts";
 import { MASK } from "#lib/http/redact-url.ts";
 import type { CommandContext } from "../command.ts";
@@ -13,24 +13,12 @@ export async function reportPlan(
   { changes, errors, files, notified }: Plan,
 ): Promise<void> {
   const { redactFile } = await import("#daemon/offline/redact-file.ts");
-  const lines: string[] = [];
-  const colours = new Map<number, Colour>();
+  const lines = files.flatMap((file) => fileLines(file, (text) => redactFile(file.path, text)));
+  const colours = colourOf(lines);
   const add = (line: string, colour?: Colour): void => {
     if (colour !== undefined) colours.set(lines.length, colour);
     lines.push(line);
   };
-  for (const { path, before, after } of files) {
-    const label = before === null ? "new" : after === null ? "removed" : "changed";
-    add(`${path} (${label})`, "cyan");
-    const diff = diffLines(before ?? "", after ?? "", (text) => redactFile(path, text));
-    const removed = new Set(
-      diff.flatMap((line) => (line.startsWith("-") ? `+${line.slice(1)}` : [])),
-    );
-    for (const line of diff) {
-      const hint = removed.has(line) && line.includes(MASK) ? "  (the hidden value changes)" : "";
-      add(line + hint, line.startsWith("+") ? "green" : line.startsWith("-") ? "red" : undefined);
-    }
-  }
   if (notified !== undefined) add("who is notified", "cyan");
   for (const { rule, level, before, after } of notified ?? []) {
     const [was, will] = [before, after].map((names) => names.join("; ") || "nobody");
@@ -39,6 +27,30 @@ export async function reportPlan(
   if (changes.length > 0 || errors === undefined) add(summaryOf(changes));
   if (errors !== undefined) add("the routes were not compared: apply would skip them and fail");
   report(context, { changes, ...(notified && { notified }) }, lines, colours);
+}
+
+export function fileLines(
+  { path, before, after }: ChangedFile,
+  display?: (text: string) => string,
+): readonly string[] {
+  const label = before === null ? "new" : after === null ? "removed" : "changed";
+  const diff = diffLines(before ?? "", after ?? "", display);
+  const removed = new Set(
+    diff.flatMap((line) => (line.startsWith("-") ? `+${line.slice(1)}` : [])),
+  );
+  const hint = (line: string): string =>
+    removed.has(line) && line.includes(MASK) ? "  (the hidden value changes)" : "";
+  return [`${path} (${label})`, ...diff.map((line) => line + hint(line))];
+}
+
+/** The colours of `fileLines`, by index. */
+export function colourOf(lines: readonly string[]): Map<number, Colour> {
+  const colours: Readonly<Record<string, Colour>> = { "+": "green", "-": "red" };
+  return new Map(
+    lines.flatMap((line, at) =>
+      line.startsWith(" ") ? [] : [[at, colours[line.charAt(0)] ?? "cyan"]],
+    ),
+  );
 }
 
 export function summaryOf(changes: readonly PlannedChange[]): string {

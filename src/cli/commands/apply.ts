@@ -2,7 +2,7 @@
 
 import { TEAM_ARGS } from "../apply/team-args.ts";
 import type { Parsed } from "../arguments/definitions.ts";
-import { boolean, positional } from "../arguments/definitions.ts";
+import { boolean, positional, string } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
@@ -23,6 +23,7 @@ const ARGS = {
   changed: boolean(
     "Skip unchanged definitions when checking against the server's data. This applies to -strict, -strict-all and -dry-run.",
   ),
+  comment: string("TEXT", "A text for the history of changes, such as a commit."),
   watch: boolean("Apply again whenever files change, until interrupted."),
   yes: boolean("Do not ask for confirmation."),
 };

@@ -10,6 +10,7 @@ import { alert } from "./alert.ts";
 import { apply } from "./apply.ts";
 import { backtest } from "./backtest.ts";
 import { backup } from "./backup.ts";
+import { changes } from "./changes.ts";
 import { completeId } from "./complete-id.ts";
 import { completion } from "./completion.ts";
 import { config } from "./config.ts";
@@ -61,7 +62,21 @@ import { watch } from "./watch.ts";
 export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readonly Command[]])[] = [
   [
     "Everyday commands",
-    [alert, silence, oncall, route, list, show, vet, backtest, diff, apply, exportCommand, doctor],
+    [
+      alert,
+      silence,
+      oncall,
+      route,
+      list,
+      show,
+      vet,
+      backtest,
+      diff,
+      apply,
+      exportCommand,
+      changes,
+      doctor,
+    ],
   ],
   [
     "Tasks and templates",

@@ -208,6 +208,10 @@ export class ConfigService {
     return mine;
   }
 
+  stored(key: string): StoredOverride | undefined {
+    return this.#overrides.get(key);
+  }
+
   /** The keys of the stored overrides, each with whether it is in effect. */
   storedKeys(): ReadonlyMap<string, boolean> {
     return this.#overrides.keys();

@@ -9,6 +9,7 @@ import { formatGoDuration } from "#lib/duration.ts";
 import { compareBytes, encodeJson, sorted } from "#lib/formats/json.ts";
 import { isSecretParameter, MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { isInt64 } from "#lib/int64.ts";
+import type { Secrecy } from "#lib/secrets/redact.ts";
 import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
 import { isTable } from "../decode.ts";
 import { type Field, type Fields, isWholeNumber } from "../field.ts";
@@ -61,6 +62,22 @@ function hiddenValues(fields: Fields, element: unknown): readonly unknown[] {
     const isHidden = spec.redacted || encodeJson(shown[name] ?? null).includes(MASK);
     return isHidden ? [isTable(value) ? sorted(value) : value] : [];
   });
+}
+
+/** Marks the options of an override, for `redact`. An unknown option counts as secret. */
+export function secrecyOfOverride(fields: Fields, options: unknown): Secrecy {
+  const known = fieldsByApiName(fields);
+  return new Map(
+    Object.entries(Object(options)).map(([name, value]): [string, Secrecy] => {
+      const { redacted, shape } = known.get(name)?.spec ?? {};
+      const secret = Object.keys(name === "headers" ? Object(value) : {}).filter(isSecretParameter);
+      const inner =
+        shape?.kind === "table"
+          ? secrecyOfOverride(shape.fields, value)
+          : new Map(secret.map((one) => [one.toLowerCase(), "secret" as const]));
+      return [name.toLowerCase(), known.has(name) && redacted !== true ? inner : "secret"];
+    }),
+  );
 }
 
 /** The defaults of the options that `viewSection` leaves out while they are not set. */

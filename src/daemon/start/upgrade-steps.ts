@@ -1,5 +1,6 @@
 /** The steps of the migration at startup. A step that knows a feature's rows is in that feature. */
 
+import { moveHashesToHistory } from "#apply/history/upgrade.ts";
 import { completeLogEntries } from "#delivery/log/upgrade-entries.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
 import type { UpgradeStep } from "#storage/upgrade/step.ts";
@@ -9,5 +10,5 @@ import { wholeTimes } from "#storage/upgrade/steps/whole-times.ts";
 
 /** Append only. Give a new step the next version, and raise `SCHEMA_VERSION` to it. */
 export function upgradeSteps(kinds: readonly AnyTableCodec[]): readonly UpgradeStep[] {
-  return [ordinaryTables, packRows, wholeTimes(kinds), completeLogEntries];
+  return [ordinaryTables, packRows, wholeTimes(kinds), completeLogEntries, moveHashesToHistory];
 }

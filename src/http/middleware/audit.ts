@@ -18,7 +18,7 @@ const READ_ONLY: ReadonlySet<string> = new Set([
   ...["vetScript", "formatScript", "adviseOnScript", "checkDefinitions", "planDefinitions"],
   ...["previewRota", "runBacktest", "createTestCase", "previewRouteEdit", "listScriptRecipients"],
   ...["previewSilence", "vetRuleFile", "previewSummary", "previewRuleForm", "previewAlertSource"],
-  "planRedactedDefinitions",
+  ...["planRedactedDefinitions", "previewRestore"],
 ]);
 
 /** The properties of a request body that identify an object or an action, and hold no secrets. */
@@ -71,7 +71,7 @@ export function auditRequest(
   log: Log,
   call: RouteRequest & { readonly body?: unknown },
   { id: action, method }: Operation,
-  { status, reply }: { readonly status: number; readonly reply?: unknown },
+  { status, reply, verb }: { readonly status: number; readonly reply?: unknown; verb?: string },
 ): void {
   if (status >= 400 && status !== 500) return;
   const { body, user, uri } = call;
@@ -83,7 +83,11 @@ export function auditRequest(
     user: action === "signIn" ? (textOf(body, "name") ?? "") : user.name,
     action,
     object: id === undefined || path.includes(`/${id}/`) ? path : `${path}/${id}`,
-    more: { ...Object.fromEntries(details.filter(([, text]) => text !== undefined)), status },
+    more: {
+      ...Object.fromEntries(details.filter(([, text]) => text !== undefined)),
+      ...(verb && { verb }),
+      status,
+    },
   });
 }
 

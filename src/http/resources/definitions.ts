@@ -6,7 +6,6 @@ import { advisoriesOf, type Subjects } from "#apply/advice/advisories.ts";
 import { type Effects, effectsOf } from "#apply/advice/effects.ts";
 import { misspeltTopicHints } from "#apply/advice/topic-hint.ts";
 import { handlerWarning, type TaskAdvice, taskAdvice } from "#apply/advice/warnings.ts";
-import { appliedVersions, rememberApplied } from "#apply/applied-versions.ts";
 import {
   applyState,
   checkedSteps,
@@ -16,6 +15,15 @@ import {
 } from "#apply/apply.ts";
 import { readCurrent } from "#apply/current.ts";
 import { specOf } from "#apply/definition-bodies.ts";
+import { verbOf } from "#apply/history/entry.ts";
+import {
+  appliedVersions,
+  pendingEdits,
+  rememberApplied,
+  rememberRouteFiles,
+} from "#apply/history/export-base.ts";
+import { CHANGE_COMMENT_LENGTH_MAX } from "#apply/limits.ts";
+import { versionOf } from "#apply/steps.ts";
 import { definitionErrors } from "#apply/validate.ts";
 import { hasUser } from "#auth/author.ts";
 import type { Principal } from "#auth/permissions.ts";
@@ -35,7 +43,8 @@ import { hasSecrets, redactedPlan } from "#teams/redacted-plan.ts";
 import { visibleVersions } from "#teams/visible-versions.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
-import { isFromBrowser } from "../middleware/owned-edits.ts";
+import { isFromBrowser, requesterOf, tagOfChanges, withTag } from "../middleware/preconditions.ts";
+import { jsonResponse } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
@@ -49,7 +58,7 @@ const DESIRED_STATE = { exactKeys: true, bytesMax: DESIRED_STATE_BYTES_MAX } as 
 export const definitions = [
   route("GET /definitions", async ({ query, user }, { transactions: { services } }) => {
     const own = (await readCurrent(services, () => "all")).filter(
-      ({ team }) => team === query.team,
+      (one) => one.team === query.team && (query.only?.includes(idOf(one)) ?? true),
     );
     const rowOf = ({ body, id }: Definition) => ({ ...body, ...(id && { id }) });
     // `GET /alerts/routes/export` has alertmanager.yml, without its secrets.
@@ -76,7 +85,7 @@ export const definitions = [
     }),
   })),
   route("GET /definitions/edits", (_, { transactions }) => ({
-    definitions: transactions.services.owners.uiEdits.edited(),
+    definitions: [...pendingEdits(transactions.services).keys()],
   })),
   route("GET /definitions/applied", ({ query, user }, { transactions: { services } }) =>
     appliedVersions(visibleVersions(user, query.team, services), services),
@@ -102,18 +111,22 @@ export const definitions = [
         const undeclared = await undeclaredEdits(plan, state.team, services);
         const advice = check || advise ? await adviceOf(subjects, all) : NO_ADVICE;
         const report = await effectsOf({ changes, declared }, all, (id) => hasUser(id, all));
-        return {
-          changes: changes.map(plannedChange),
-          files: await filesFor(call.user, changes, all),
-          warnings: [...warnings, ...(check ? advice.warnings : [])],
-          ...(notes.length > 0 && { notes }),
-          ...(await scriptNotes(subjects, all)),
-          ...reportJson(report, [...skipped, ...advice.advisories], skipped),
-          ...(undeclared.length > 0 && {
-            undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
+        const tag = await tagOfChanges(changes, all);
+        return withTag(
+          jsonResponse({
+            changes: changes.map(plannedChange),
+            files: await filesFor(call.user, changes, all),
+            warnings: [...warnings, ...(check ? advice.warnings : [])],
+            ...(notes.length > 0 && { notes }),
+            ...(await scriptNotes(subjects, all)),
+            ...reportJson(report, [...skipped, ...advice.advisories], skipped),
+            ...(undeclared.length > 0 && {
+              undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
+            }),
+            ...(report.notified.length > 0 && { notified: report.notified }),
           }),
-          ...(report.notified.length > 0 && { notified: report.notified }),
-        };
+          tag,
+        );
       }),
     DESIRED_STATE,
   ),
@@ -138,7 +151,10 @@ export const definitions = [
         // The web UI saves the definitions of teams with an apply.
         const isEdit = isFromBrowser(call.request);
         let report: Effects | undefined;
+        const { origin, precondition } = requesterOf(call, services, "apply");
+        const comment = call.query.comment?.slice(0, CHANGE_COMMENT_LENGTH_MAX);
         const applied = await applyState(state, transactions, {
+          precondition,
           async authorize(plan) {
             await authorizeChanges(call.user, call.body, plan.changes, services);
             report = await effectsOf({ ...plan, isEdit }, services, (id) => hasUser(id, services));
@@ -146,17 +162,11 @@ export const definitions = [
             const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
             await rememberCurrentRoutes(state.team, services);
           },
-          origin: { user: call.user.name, address: call.sender() },
+          origin: { ...origin, ...(comment && { comment }) },
         });
         const { changes, declared, notes, warnings } = applied;
         if (!isEdit)
           await rememberApplied(call.body, applied, call.query.directory, transactions.services);
-        const { uiEdits } = transactions.services.owners;
-        // The changes are saved, so a failure to forget must not fail the request.
-        if (!isEdit) await uiEdits.forget([...declared, ...changes]).catch(() => {});
-        else
-          for (const one of changes)
-            await uiEdits.record(one, call.user.name, transactions.services);
         if (declared.some(({ kind }) => kind === "alertmanager"))
           await rememberRoutes(call.body, services);
         for (const change of changes) {
@@ -165,7 +175,8 @@ export const definitions = [
             action: "applyDefinitions",
             object: pathOf(change),
           };
-          audit(services.log, call, { ...entry, more: { verb: plannedChange(change).change } });
+          const verb = verbOf({ before: versionOf(change.before), after: versionOf(change.after) });
+          audit(services.log, call, { ...entry, more: { verb: verb ?? "change" } });
         }
         const saved = changes.flatMap(({ after }) => after ?? []);
         const subjects = await subjectsOf(saved, services);
@@ -232,13 +243,12 @@ async function withStoredSecrets(
 
 /** Takes the files as they were sent, with their references. */
 async function rememberRoutes({ definitions, team }: DesiredState, services: Uses): Promise<void> {
-  const { rememberVersions } = await import("#routes/editor/known-versions.ts");
   const texts = definitions
     .flatMap(({ body, kind }) =>
       kind === "alertmanager" ? [body, body["templates"] ?? []].flat() : [],
     )
     .map((file) => text(record(file), "text"));
-  await rememberVersions(team, texts, services);
+  await rememberRouteFiles(team, texts, services.transactions.services);
 }
 
 /** The path under which the API serves the changed definition. */

@@ -17,6 +17,7 @@ import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
 import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
+import { relatedChanges } from "#changes/related.ts";
 import { type ExplainedAlert, explanationOf } from "#incidents/explanation.ts";
 import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
 import { handlerNamer } from "#incidents/names.ts";
@@ -29,7 +30,9 @@ import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "definitions" | "history" | "oncall" | "routes" | "tasks">;
+type Uses = Services<
+  "alerts" | "config" | "definitions" | "history" | "oncall" | "routes" | "tasks"
+>;
 const route = routesUsing<Uses>();
 
 /** Older evaluations are available from `/alerts/history`. */
@@ -57,15 +60,19 @@ export const deliveries = [
     ) {
       throw unknown(`unknown event "${id}" in topic "${topic}"`);
     }
+    const notifications = state && (await notificationsOf(topic, state, services));
+    const { back, since = services.clock.now() } = state?.incident ?? {};
+    const start = { beganMs: (back ?? since).ms, recipients: notifications?.recipients };
     return {
       link: { rel: "self", href: call.uri },
       topic,
       id,
       explanation: explanationOf({
         pendingLevel: pending?.level,
-        notifications: state && (await notificationsOf(topic, state, services)),
+        notifications,
         missedRoute: state && missedRouteOf(topic, state, services),
       }),
+      ...(await relatedChanges([{ ...(state ?? pending), topic }], start, services)),
       evaluations: evaluations.toReversed().map(evaluationJson),
       overruled: overruled.length > 0 ? overruled.toReversed() : undefined,
       pending,

@@ -3,6 +3,8 @@
 import { alertDigest } from "#alert/history/firings.ts";
 import { CRITICAL, INFO } from "#alert/level.ts";
 import { authorOf } from "#auth/author.ts";
+import { relatedChanges } from "#changes/related.ts";
+import { notificationsOf } from "#incidents/links/ack-view.ts";
 import { presentTimeline } from "#incidents/present.ts";
 import { readFiring, readRecentFirings } from "#incidents/read-incident.ts";
 import { isZone } from "#lib/zones/wall-time.ts";
@@ -16,12 +18,32 @@ import type { Services } from "../services.ts";
 import { markJson } from "./marks.ts";
 
 const route =
-  routesUsing<Services<"alerts" | "history" | "incidents" | "oncall" | "routes" | "silences">>();
+  routesUsing<
+    Services<
+      | "alerts"
+      | "config"
+      | "definitions"
+      | "history"
+      | "incidents"
+      | "oncall"
+      | "routes"
+      | "silences"
+      | "tasks"
+    >
+  >();
 
 export const incidents = [
-  route("GET /alerts/incident", async ({ query }, services) =>
-    plainJsonResponse(await services.incidents.read(query, services)),
-  ),
+  route("GET /alerts/incident", async ({ query }, services) => {
+    const incident = await services.incidents.read(query, services);
+    const { topic = "", id = "" } = query;
+    const state = incident.ended === null ? await services.topicReads.event(topic, id) : undefined;
+    const [notified] = state ? await notificationsOf([{ topic, state }], services) : [];
+    const start = { beganMs: Date.parse(incident.began), recipients: notified?.recipients };
+    return plainJsonResponse({
+      ...incident,
+      ...(await relatedChanges(incident.alerts, start, services)),
+    });
+  }),
   route("GET /alerts/timeline", async ({ query }, services) =>
     presentTimeline(await readRecentFirings(query, services), services),
   ),

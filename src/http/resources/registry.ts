@@ -8,6 +8,7 @@ import { alertmanager } from "./alertmanager.ts";
 import { alertmanagerApi } from "./alertmanager-api.ts";
 import { backtests } from "./backtests.ts";
 import { calendars } from "./calendars.ts";
+import { changes } from "./changes.ts";
 import { cluster } from "./cluster.ts";
 import { clusterDoctor } from "./cluster-doctor.ts";
 import { config } from "./config.ts";
@@ -77,6 +78,7 @@ const listed = {
   clusterDoctor,
   config,
   debug,
+  changes,
   definitions,
   deliveries,
   resolutions,

@@ -1,6 +1,7 @@
 /** `/alerts/routes/file`: the editor of routes and receivers. An extension. */
 
 import type { Uses } from "#routes/editor/route-editor.ts";
+import { requesterOf } from "../middleware/preconditions.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
@@ -18,7 +19,7 @@ export const routeEditor = [
     return exportFile(query.team, services);
   }),
   route("PATCH /alerts/routes/file", async (call, services) =>
-    (await editor()).saveEdit(call, services),
+    (await editor()).saveEdit(call, requesterOf(call, services), services),
   ),
   route("POST /alerts/routes/preview", async (call, services) =>
     (await editor()).previewEdit(call, services),

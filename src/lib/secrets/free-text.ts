@@ -18,7 +18,7 @@ export function namesSecret(item: unknown): boolean {
   return isSecretName(item) || /^(-u|--user|--?pass|--?pwd)$/.test(item);
 }
 
-function isPhoneNumber(text: string): boolean {
+export function isPhoneNumber(text: string): boolean {
   return text.includes("+") && parsePhoneNumber(text).ok;
 }
 

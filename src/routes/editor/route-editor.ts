@@ -15,6 +15,7 @@ import type { ConfigSource } from "#alertmanager/source.ts";
 import type { RequestBody } from "#api/endpoints.ts";
 import type { RouteEditBody, RouteFile, RoutePreview } from "#api/route-editor.ts";
 import { effectsOf } from "#apply/advice/effects.ts";
+import type { Requester } from "#apply/apply.ts";
 import { applyState, checkedSteps, planState } from "#apply/apply.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
 import type { Principal } from "#auth/permissions.ts";
@@ -50,8 +51,6 @@ export type Uses = Runtime &
 interface EditCall {
   readonly body: RouteEditBody;
   readonly user: Principal;
-  /** The client's address. */
-  sender(): string;
   warn(...warnings: readonly string[]): void;
 }
 
@@ -106,23 +105,21 @@ function cautionsFor({ file }: ConfigSource): readonly string[] {
   ];
 }
 
-export async function saveEdit(call: EditCall, services: Uses): Promise<void> {
+export async function saveEdit(
+  call: EditCall,
+  requester: Requester,
+  services: Uses,
+): Promise<void> {
   const { state, cautions } = prepare(call, services);
   const { transactions } = services;
-  const { changes, notes, warnings } = await applyState(state, transactions, {
+  const { notes, warnings } = await applyState(state, transactions, {
     async authorize({ changes }) {
       // Another apply may have finished while this one waited for the lock.
       baseOf(call.body, services);
       await authorizeChanges(call.user, state, changes, services);
     },
-    origin: { user: call.user.name, address: call.sender() },
+    ...requester,
   });
-  for (const change of changes)
-    await transactions.services.owners.uiEdits.record(
-      change,
-      call.user.name,
-      transactions.services,
-    );
   call.warn(...cautions, ...warnings.filter((one) => !notes.includes(one)));
 }
 

@@ -141,6 +141,17 @@ export function movedSecret(
   }
 }
 
+/** All secrets of `stored` that `next` sends to another address. */
+export function movedSecrets(stored: object, next: object): readonly string[] {
+  const found: string[] = [];
+  for (;;) {
+    const isNew = ({ value }: Leaf): boolean => !found.includes(value);
+    const moved = movedSecret(stored as ConfigSource, next as ConfigSource, isNew);
+    if (moved === undefined) return found;
+    found.push(moved.value);
+  }
+}
+
 /** Throws `invalid` if an edit changes the address of a credential that it does not enter again. */
 export function checkEditedSecrets(
   stored: ConfigSource,

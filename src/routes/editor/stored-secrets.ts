@@ -14,15 +14,18 @@ import { isReference, storedIdOf, storedReference } from "#alertmanager/secret-r
 import type { ConfigSource } from "#alertmanager/source.ts";
 import type { DesiredState } from "#api/definitions.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
+import { rememberRouteFiles } from "#apply/history/export-base.ts";
 import { originOf, withoutOrigin } from "#definitions/exported-routes.ts";
+import type { JsonRecord } from "#definitions/json.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
 import { parseYamlSyntax } from "#lib/formats/yaml-syntax.ts";
+import { MASK } from "#lib/http/redact-url.ts";
 import { invalid, notFound } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import { redactInside } from "#lib/secrets/free-text.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import type { RouteFeature } from "../feature.ts";
-import { rememberVersions } from "./known-versions.ts";
 import { isMark, leavesOf, markSecrets, movedSecret } from "./secret-addresses.ts";
 
 type Uses = Runtime & DefinitionFeature & RouteFeature;
@@ -57,12 +60,16 @@ export async function exportFile(team: string | undefined, services: Uses) {
   if (table.size === 0) await (await table.put(key)).everywhere();
   const { templates } = source;
   const text = exportedText(source, key);
-  const { sinceMs, versions } = await rememberVersions(team, textsOf(source, [key]), services);
+  const { earlier, sinceMs } = await rememberRouteFiles(
+    team,
+    textsOf(source, [key]),
+    services.transactions.services,
+  );
   return {
     text,
     templates,
     digest: Bun.SHA256.hash(source.text, "hex"),
-    known: versions,
+    known: earlier,
     "known-for-ms": Math.max(0, services.clock.now().ms - sinceMs),
     ...(referencesIn(text).length === 0 && { origin: key.id }),
   };
@@ -96,7 +103,7 @@ export async function rememberCurrentRoutes(
   const source = services.routes.sources.find((one) => one.team === team);
   const keys = services.transactions.services.records.of(exportKeys).list();
   if (source !== undefined && keys.length > 0)
-    await rememberVersions(team, textsOf(source, keys), services);
+    await rememberRouteFiles(team, textsOf(source, keys), services.transactions.services);
 }
 
 /** The texts that a directory with these routes can have. */
@@ -108,12 +115,27 @@ function textsOf(source: ConfigSource, keys: readonly ExportKey[]): readonly str
 function exportedText(stored: ConfigSource, key: ExportKey): string {
   const source = withoutOrigin(stored.text);
   const { scalars, text } = secretScalars(source);
-  // A URL without a path holds no secret, and shows where a credential goes.
-  const isHidden = (value: string): boolean =>
-    !isReference(value) && !/^https?:\/\/[^/@?#]+\/?$/.test(value);
-  const hidden = scalars.filter(({ source: value = "" }) => isHidden(value));
+  const hidden = scalars.filter(isHidden);
   if (hidden.length === 0) return source;
   return replaced(text, hidden, (value) => JSON.stringify(storedReference(idOf(value, key))));
+}
+
+/** A URL without a path holds no secret, and shows where a credential goes. */
+function isHidden({ source: value = "" }: Scalar): boolean {
+  return !isReference(value) && !/^https?:\/\/[^/@?#]+\/?$/.test(value);
+}
+
+/** Returns the stored routes with and without their secrets, for the history of changes. */
+export function maskRoutes(body: JsonRecord): readonly [plain: JsonRecord, masked: JsonRecord] {
+  const source = body as Partial<ConfigSource>;
+  const { scalars, text } = secretScalars(source.text ?? "");
+  const masked = replaced(text, scalars.filter(isHidden), () => JSON.stringify(MASK));
+  const templates = source.templates?.map((one) => ({ ...one, text: redactInside(one.text) }));
+  // An old secret is often left in a comment.
+  return [
+    { ...body, text },
+    { ...body, text: masked.replace(/(?<!\S)#.*/g, redactInside), templates },
+  ];
 }
 
 /** Finds the scalars that are secrets, where they are written or through an alias. */

@@ -2,9 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
-import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
+import { appliedRecords, keyOf, routeFilesId } from "#apply/history/export-base.ts";
 import { createApp } from "#http/app.ts";
-import { knownVersions } from "#routes/editor/known-versions.ts";
 import { DefinitionWorld } from "./world.ts";
 
 const RECORD = ".kapacitor-export";
@@ -303,12 +302,14 @@ test("an export without secrets can be edited and applied on its own cluster and
   }
 });
 
+const FILES_KEY = keyOf(routeFilesId("config"));
+
 /** Like a server of release 1.4.0, it has exported its routes without remembering any version. */
 async function upgraded() {
   const world = await exported();
   rmSync(`${world.directory}/out/${RECORD}`);
-  const versions = world.services.transactions.services.records.of(knownVersions);
-  await versions.delete(versions.list()[0].routes);
+  const versions = world.services.transactions.services.records.of(appliedRecords);
+  await versions.delete(FILES_KEY);
   world.services.clock.advance(DAY_MS);
   return Object.assign(world, { versions });
 }
@@ -355,8 +356,9 @@ test("an unapplied change is kept however long ago it was made, if the server ke
 test("the versions of release 1.5.0 protect only the files that were modified after their last change", async () => {
   await using world = await upgraded();
   const editedMs = world.services.clock.now().ms - 1_000;
-  world.versions.editedMs = () => editedMs;
-  await world.versions.put({ routes: routesKeyOf(undefined), versions: [] });
+  // As the migration converts them.
+  const times = { atMs: editedMs, sinceMs: editedMs };
+  await world.versions.put({ definition: routeFilesId("config"), earlier: [], ...times });
   writeAt(world, { "out/alertmanager.yml": secretless("older") }, 2_000);
   writeAt(world, { "git/alertmanager.yml": UNAPPLIED }, 500);
   await expectCurrentExport(world);
@@ -383,14 +385,14 @@ test.each([
   ["Windows line endings", "\r\n"],
 ])("a clone with %s follows a server that has forgotten its exports", async (_, ending) => {
   await using world = await exported();
-  const versions = world.services.transactions.services.records.of(knownVersions);
+  const versions = world.services.transactions.services.records.of(appliedRecords);
   const template = '{{ define "a" }}b{{ end }}';
   world.write({
     "git/alertmanager.yml": FILE.replace("#ops", "#new"),
     "git/texts/a.tmpl": template,
   });
   await world.run("apply DIR/git");
-  await versions.put({ ...versions.list()[0], versions: [] });
+  await versions.put({ ...versions.get(FILES_KEY), earlier: [] });
   for (const name of ["alertmanager.yml", "texts/a.tmpl", RECORD])
     writeAt(world, { [`out/${name}`]: textOf(world, `out/${name}`).replaceAll("\n", ending) });
   expect(await world.run("export DIR/out")).toMatchObject({ code: 0, err: "" });
@@ -409,8 +411,8 @@ test("an exported template that the server stores with Windows line endings is n
   expect(await world.run("export DIR/copy")).toMatchObject({ code: 0, err: "" });
   const template = '{{ define "a" }}c{{ end }}';
   await save(template);
-  const versions = world.services.transactions.services.records.of(knownVersions);
-  await versions.put({ ...versions.list()[0], versions: [] });
+  const versions = world.services.transactions.services.records.of(appliedRecords);
+  await versions.put({ ...versions.get(FILES_KEY), earlier: [] });
   expect(await world.run("export DIR/copy")).toMatchObject({ code: 0, err: "" });
   expect(textOf(world, "copy/texts/a.tmpl")).toBe(template);
 });

@@ -256,6 +256,11 @@ test("the CLI behind a proxy exports no secret, and its dry run names the progra
   const handler = { id: "pd", kind: "pagerduty2", options: { "routing-key": "0123456789abcdef" } };
   await post(`${daemon.url}${V1}/alerts/topics/t/handlers`, JSON.stringify(handler));
   await expect(remote("export", files)).rejects.toThrow("exporting the secrets of handler");
+  await post(
+    `${daemon.url}${V1}/templates`,
+    JSON.stringify({ id: "plain", script: "stream|from()" }),
+  );
+  await remote("export", files, "-only", "plain");
 
   mkdirSync(join(files, "tasks"), { recursive: true });
   writeFileSync(join(files, "alertmanager.yml"), "route: {receiver: a}\nreceivers: [{name: a}]");

@@ -105,6 +105,7 @@ test("only reads and data are exempt", () => {
     "POST /api/v3/write_lp",
     "POST /backtests",
     "POST /backtests/case",
+    "POST /changes/:id/preview",
     "POST /check-ins/:job",
     "POST /check-ins/:job/start",
     "POST /definitions/check",

@@ -9,9 +9,12 @@ import type { EventState } from "#alert/events/event.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { TopicInfo, Topics } from "#alert/ports.ts";
+import { ChangeLog } from "#apply/history/change-log.ts";
+import { changePacks } from "#apply/history/entry.ts";
 import { Owners } from "#apply/owners.ts";
 import { Transactions } from "#apply/transactions.ts";
 import { AckLinks } from "#auth/ack-links.ts";
+import { sealer } from "#changes/kinds.ts";
 import type { ClusterView, MemberId, Membership, MemberView } from "#cluster/ports.ts";
 import { PROTOCOL } from "#cluster/protocol.ts";
 import { formatJsonLine, formatLogfmt } from "#daemon/log/log-format.ts";
@@ -515,13 +518,19 @@ export function withTransactions<S extends Omit<HttpServices, "transactions">>(s
     of: (kind) => tables.get(kind) ?? tables.set(kind, new MemoryTable(kind)).get(kind),
   };
   const owners = new Owners({ ...services, records });
+  const changeLog = new ChangeLog({
+    ...services,
+    table: records.of(changePacks),
+    seal: sealer(services),
+  });
   const transactions = new Transactions({
     ...services,
+    changeLog,
     records,
     owners,
     syncWith: async () => true,
   });
-  return { ...services, owners, records, transactions };
+  return { ...services, changeLog, owners, records, transactions };
 }
 
 /** Returns immediately. Requesting a 13-second profile simulates one that is already running. */

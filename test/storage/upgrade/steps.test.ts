@@ -2,6 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, WARNING } from "#alert/level.ts";
+import { unpack } from "#apply/history/entry.ts";
+import { keyOf, routeFilesId } from "#apply/history/export-base.ts";
+import { sharedRecords } from "#cluster/replication/tables.ts";
 import { HandlerLog } from "#delivery/log/handler-log.ts";
 import { loadLog, notificationLog, putRecord } from "#delivery/log/log-rows.ts";
 import { sentOf } from "#delivery/log/record.ts";
@@ -145,4 +148,38 @@ test.each([
 test("a damaged log row is left for the server to set aside", async () => {
   const found = await upgrade({ notification_log: { [KEY]: "{" } }, textsOf(notificationLog.name));
   expect(found).toEqual([[KEY, "{"]]);
+});
+
+test("the hashes of route files and of edits in the web UI move to the history, and keep their versions", async () => {
+  const edit = { user: "ann", atMs: 5, added: ["a"], removed: ["b"] };
+  const version = { counter: 3, member: "00000000-0000-4000-8000-000000000001" };
+  const rows = Object.entries({
+    "route-versions/config": { routes: "config", versions: ["v1"] },
+    'ui-edit/handler ["t","h"]': { definition: 'handler ["t","h"]', edits: [edit] },
+    "ui-edit/task damaged": { definition: 7 },
+  }).map(([key, value]) => [key, sharedRecords.encode({ key, value, version, at: 9 })]);
+  const [files, changes, ...old] = await upgrade(
+    { shared_records: Object.fromEntries(rows) },
+    (store) =>
+      store
+        .table(sharedRecords)
+        .entries()
+        .map(([, row]) => row),
+  );
+  const definition = routeFilesId("config");
+  expect(files).toMatchObject({
+    key: `applied-version/${keyOf(definition)}`,
+    value: { definition, earlier: ["v1"], sinceMs: 9 },
+    version,
+  });
+  expect(unpack(changes.value.entries)).toMatchObject([
+    {
+      kind: "handler",
+      name: "t/h",
+      user: "ann",
+      via: "ui",
+      facts: { added: ["a"], removed: ["b"] },
+    },
+  ]);
+  expect(old).toHaveLength(3);
 });

@@ -1,0 +1,248 @@
+/**
+ * The replicated history of changes.
+ *
+ * Each entry has the versions before and after it, and so depends on no other. Entries are stored
+ * in packs, because shared records are limited in number, and because similar versions compress
+ * well. A member appends only to the pack that its own process has started.
+ */
+
+import type { ClusterView } from "#cluster/ports.ts";
+import { idOf } from "#definitions/definition.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { KeyedLock } from "#lib/keyed-lock.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import type { SharedTable } from "#lib/shared-records.ts";
+import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import type { Origin } from "../intents.ts";
+import { CHANGE_PACKS_MAX, CHANGES_KEPT_MS, CHANGES_LENGTH_MAX } from "../limits.ts";
+import {
+  type Contents,
+  checksumOf,
+  type Edit,
+  type Entry,
+  type Pack,
+  packOf,
+  type Sealed,
+  type Stored,
+  shortHash,
+  type Target,
+  unpack,
+  type Version,
+  verbOf,
+} from "./entry.ts";
+import { factsOfEdit } from "./undone-edits.ts";
+
+export interface ChangeLogDeps extends Pick<Runtime, "clock" | "log"> {
+  readonly table: SharedTable<Pack>;
+  readonly membership: { view(): ClusterView };
+  /** Returns `undefined` for a kind that is listed without content. `all` is the whole request. */
+  seal(kind: Edit["kind"], version: NonNullable<Version>, all: readonly Edit[]): Sealed | undefined;
+}
+
+/** A pack takes further entries while it is this small and recent, as each addition rewrites it. */
+const OPEN_PACK = { length: 8192, ms: HOUR_MS };
+const PACK_ENTRIES = 250;
+
+interface Index {
+  /** Oldest first, as are the lists below. */
+  readonly all: Entry[];
+  readonly byDefinition: Map<string, Entry[]>;
+  readonly packIds: Map<string, string>;
+}
+
+export class ChangeLog {
+  /** By `idOf`. Keeps other writes out between the check of a precondition and its write. */
+  readonly lock = new KeyedLock();
+  readonly #deps: ChangeLogDeps;
+  readonly #decoded = new WeakMap<Pack, readonly Entry[]>();
+  /** Built on first use, and again after entries were removed. */
+  #index: Index | undefined;
+  #open: { readonly id: string; readonly untilMs: number } | undefined;
+  #last: Promise<unknown> = Promise.resolve();
+  #prunedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: ChangeLogDeps) {
+    this.#deps = deps;
+    deps.table.onChange((changes) => {
+      for (const { before, now } of changes) {
+        if (this.#index === undefined) return;
+        const known = this.#entriesIn(before);
+        const entries = this.#entriesIn(now);
+        const added = entries.slice(known.length);
+        const isAppended =
+          Bun.deepEquals(known, entries.slice(0, known.length)) &&
+          Number(added[0]?.seq) > (this.#index.all.at(-1)?.seq ?? 0);
+        if (!isAppended) this.#index = undefined;
+        else for (const entry of added) add(this.#index, entry, now?.id ?? "");
+      }
+    });
+  }
+
+  /** Oldest first. */
+  all(): readonly Entry[] {
+    return this.#indexed().all;
+  }
+
+  /** The entries of a definition, oldest first. */
+  of(target: Parameters<typeof idOf>[0]): readonly Entry[] {
+    return this.#indexed().byDefinition.get(idOf(target)) ?? [];
+  }
+
+  find(id: string): Stored | undefined {
+    const pack = this.#deps.table.get(this.#indexed().packIds.get(id) ?? "");
+    return this.#storedIn(pack).find(([entry]) => entry.id === id);
+  }
+
+  /**
+   * Adds an entry for each edit that has changed something, unless an interrupted `request` has done so. Never
+   * rejects, because the definitions are already saved.
+   */
+  record(origin: Origin, edits: readonly Edit[], request?: string): Promise<void> {
+    return this.#enqueue(() => this.#record(origin, edits, request)).catch((error: unknown) =>
+      this.#deps.log.warn("failed to record a change", { err: errorMessage(error) }),
+    );
+  }
+
+  /** Removes the content of a version from all entries that have it. Throws `StorageError`. */
+  erase(target: Target, checksum: string): Promise<void> {
+    return this.#enqueue(async () => {
+      const entries = this.of(target).filter(
+        ({ from, to }) => from === checksum || to === checksum,
+      );
+      const ids = new Set(entries.map(({ id }) => id));
+      const erased = ([entry, { before, after }]: Stored): Stored => [
+        { ...entry, facts: undefined },
+        { ...(entry.from !== checksum && { before }), ...(entry.to !== checksum && { after }) },
+      ];
+      const { table } = this.#deps;
+      const packs = table
+        .list()
+        .filter((one) => this.#entriesIn(one).some(({ id }) => ids.has(id)));
+      const rewritten = packs.map((pack) =>
+        packOf(
+          pack.id,
+          this.#storedIn(pack).map((one) => (ids.has(one[0].id) ? erased(one) : one)),
+        ),
+      );
+      await (await table.putAll(rewritten)).everywhere();
+    });
+  }
+
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => {});
+    return result;
+  }
+
+  async #record(origin: Origin, edits: readonly Edit[], request?: string): Promise<void> {
+    const { clock, membership, seal, table } = this.#deps;
+    const [{ localId }, atMs] = [membership.view(), clock.now().ms];
+    let seq = Math.max(atMs, (this.all().at(-1)?.seq ?? 0) + 1);
+    const batch = shortHash(request ?? `${localId} ${seq}`, 8);
+    const stored: Stored[] = [];
+    await new TimeSlice(clock).each(edits, (edit) => {
+      const { kind, key, name, before, after } = edit;
+      const verb = verbOf(edit);
+      const member = before?.isShared || after?.isShared ? undefined : localId;
+      const known = this.of(edit).filter((one) => one.member === member);
+      const [from, to] = [checksumOf(before), checksumOf(after)];
+      const isRepeated = known.some((one) => one.batch === batch && one.from === from);
+      if (verb === undefined || (isRepeated && known.at(-1)?.to === to)) return;
+      const previous = (known.findLast((one) => one.to === from) ?? known.at(-1))?.id;
+      const id = shortHash(`${localId} ${seq} ${idOf(edit)}`);
+      const facts = factsOfEdit(edit, origin);
+      stored.push([
+        {
+          ...origin,
+          id,
+          batch,
+          seq: seq++,
+          atMs,
+          kind,
+          key,
+          name,
+          verb,
+          member,
+          previous,
+          from,
+          to,
+          facts,
+        },
+        { before: before && seal(kind, before, edits), after: after && seal(kind, after, edits) },
+      ]);
+    });
+    if (stored.length === 0) return;
+    const open = this.#open && atMs < this.#open.untilMs ? table.get(this.#open.id) : undefined;
+    const isOpen = open !== undefined && lengthOf(open) < OPEN_PACK.length;
+    const all = [...(isOpen ? this.#storedIn(open) : []), ...stored];
+    for (let at = 0; at < all.length; at += PACK_ENTRIES) {
+      const id = (at === 0 && isOpen ? open.id : all[at]?.[0].id) ?? "";
+      await table.put(packOf(id, all.slice(at, at + PACK_ENTRIES)));
+      if (id !== this.#open?.id) this.#open = { id, untilMs: atMs + OPEN_PACK.ms };
+    }
+    await this.#prune(atMs);
+  }
+
+  /** Deletes the oldest entries, except for the last one of each definition that still exists. */
+  async #prune(nowMs: number): Promise<void> {
+    const { clock, table } = this.#deps;
+    if (clock.monoMs() < this.#prunedMs + MINUTE_MS) return;
+    this.#prunedMs = clock.monoMs();
+    const newest = (pack: Pack): number => this.#entriesIn(pack).at(-1)?.atMs ?? 0;
+    const packs = table.list().toSorted((a, b) => newest(a) - newest(b));
+    let length = packs.reduce((sum, pack) => sum + lengthOf(pack), 0);
+    // During a partition, each side has a last entry.
+    const isLast = (entry: Entry): boolean =>
+      entry.verb !== "delete" && !this.of(entry).some(({ previous }) => previous === entry.id);
+    const [rewritten, deleted]: [Pack[], string[]] = [[], []];
+    for (const pack of packs) {
+      const isFull =
+        length > CHANGES_LENGTH_MAX || packs.length - deleted.length > CHANGE_PACKS_MAX;
+      if (!isFull && newest(pack) > nowMs - CHANGES_KEPT_MS) break;
+      const entries = this.#entriesIn(pack);
+      if (entries.length > 0 && entries.every(isLast)) continue;
+      const kept = this.#storedIn(pack).filter(([entry]) => isLast(entry));
+      const rest = kept.length > 0 ? packOf(pack.id, kept) : undefined;
+      if (rest === undefined) deleted.push(pack.id);
+      else rewritten.push(rest);
+      length -= lengthOf(pack) - (rest ? lengthOf(rest) : 0);
+    }
+    await table.putAll(rewritten);
+    await table.deleteAll(deleted);
+  }
+
+  #indexed(): Index {
+    if (this.#index !== undefined) return this.#index;
+    const index: Index = { all: [], byDefinition: new Map(), packIds: new Map() };
+    const entries = this.#deps.table
+      .list()
+      .flatMap((pack) => this.#entriesIn(pack).map((entry) => ({ entry, pack })))
+      .sort(({ entry: a }, { entry: b }) => a.seq - b.seq || (a.id < b.id ? -1 : 1));
+    for (const { entry, pack } of entries) add(index, entry, pack.id);
+    this.#index = index;
+    return index;
+  }
+
+  #entriesIn(pack: Pack | undefined): readonly Entry[] {
+    if (pack === undefined) return [];
+    const entries = this.#decoded.get(pack) ?? unpack<Entry>(pack.entries);
+    this.#decoded.set(pack, entries);
+    return entries;
+  }
+
+  #storedIn(pack: Pack | undefined): readonly Stored[] {
+    const contents = unpack<Contents>(pack?.contents ?? "");
+    return this.#entriesIn(pack).map((entry, at) => [entry, contents[at] ?? {}]);
+  }
+}
+
+const lengthOf = ({ contents, entries }: Pack): number => contents.length + entries.length;
+
+function add({ all, byDefinition, packIds }: Index, entry: Entry, pack: string): void {
+  all.push(entry);
+  packIds.set(entry.id, pack);
+  const known = byDefinition.get(idOf(entry));
+  if (known === undefined) byDefinition.set(idOf(entry), [entry]);
+  else known.push(entry);
+}

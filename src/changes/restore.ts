@@ -1,0 +1,212 @@
+/** Brings back an earlier version as a new change, with the checks of a save. */
+
+import type { RestoreBody, RestorePlan } from "#api/changes.ts";
+import { type EffectServices, effectsOf } from "#apply/advice/effects.ts";
+import { checkedSteps } from "#apply/apply.ts";
+import { checksumOf, type Entry, type Sealed, type Version } from "#apply/history/entry.ts";
+import type { Origin } from "#apply/intents.ts";
+import type { Principal } from "#auth/permissions.ts";
+import { actionOf } from "#config/overrides/override-action.ts";
+import { idOf } from "#definitions/definition.ts";
+import { type JsonRecord, text } from "#definitions/json.ts";
+import { DESCRIPTORS, kindNamed } from "#definitions/kinds/registry.ts";
+import type { Change } from "#definitions/plan.ts";
+import { failed, forbidden, invalid } from "#lib/request-error.ts";
+import { authorizeChanges } from "#teams/access.ts";
+import { type ChangeServices, KIND_HISTORY, nameOf, sealer } from "./kinds.ts";
+import { addressesOf, fill, matchSecrets, quoted, secretsIn } from "./secrets.ts";
+import { differenceOf, findChange, maySave, tagOf } from "./views.ts";
+
+type Uses = ChangeServices & EffectServices;
+
+export interface RestoreCall {
+  readonly params: { readonly id: string };
+  readonly body: RestoreBody;
+  readonly user: Principal;
+}
+
+/** Throws `RequestError`. `save` is absent while secrets are missing, or if nothing would change. */
+export async function planRestore({ body, params, user }: RestoreCall, services: Uses) {
+  const { changeLog, owners } = services.transactions.services;
+  const [entry, contents] = findChange(params.id, user, services);
+  const isUndo = body.undo === true || entry.verb === "delete";
+  const wanted = contents[isUndo ? "before" : "after"];
+  const subject = `${entry.kind} ${nameOf(entry)}`;
+  if (wanted === undefined || KIND_HISTORY[entry.kind].content === undefined)
+    throw invalid(`the history does not have this version of ${subject}`);
+  if ((entry.member ?? owners.identity.member) !== owners.identity.member)
+    throw invalid(`${subject} is local to the member ${entry.member}; restore it there`);
+  const current = await KIND_HISTORY[entry.kind].read(entry.key, services);
+  const team = (current ?? wanted)?.team;
+  if (![current, wanted].every((one) => !one || maySave(user, entry, one.team)))
+    throw forbidden(`user ${user.name} may not change ${subject}`);
+
+  const later = changeLog
+    .of(entry)
+    .filter((one) => one.member === entry.member && one.seq > entry.seq);
+  const undone = isUndo ? entry : later.find(({ previous }) => previous === entry.id);
+  const replacement = changeLog.find(undone?.id ?? "")?.[1].after;
+  const filled =
+    wanted && (await withSecrets(entry, { wanted, current, replacement }, body, services));
+  const after = filled && { body: filled.body, isShared: true, ...(team && { team }) };
+  const { missing = [], kept = [] } = filled ?? {};
+  const isSame = checksumOf(after) === checksumOf(current);
+  const change =
+    isSame || missing.length > 0 ? undefined : await checked(entry, current, after, user, services);
+  const [before, next] = [current, after].map(
+    (one) => one && sealer(services.transactions.services)(entry.kind, one, []),
+  );
+  const tag = tagOf(user, entry, current, services);
+  const plan: RestorePlan = {
+    etag: `"${tag}"`,
+    ...differenceOf(user, entry, { before, after: next }, services),
+    changes: !isSame || missing.length > 0,
+    effects: change?.effects ?? [],
+    warnings: [
+      ...(later.length > 0 && !isSame ? [`this also undoes the later changes of ${subject}`] : []),
+      ...kept.map(
+        (place) => `${place} keeps its current secret, which is not the one of that version`,
+      ),
+      ...(change?.warnings ?? []),
+    ],
+    "missing-secrets": missing,
+  };
+  return { entry, plan, tag, save: change?.save };
+}
+
+interface Versions {
+  readonly wanted: Sealed;
+  readonly current: Version;
+  /** The version that followed `wanted`. */
+  readonly replacement: Sealed | null | undefined;
+}
+
+async function withSecrets(
+  { kind }: Entry,
+  { wanted, current, replacement }: Versions,
+  { secrets: entered = {} }: RestoreBody,
+  { transactions }: Uses,
+) {
+  const template = transactions.services.templates.get(text(current?.body ?? {}, "template-id"));
+  const masked = current && KIND_HISTORY[kind].content?.mask(current.body, template?.script ?? "");
+  const known = masked ? secretsIn(masked) : [];
+  const matches = matchSecrets(wanted, known);
+  const isOnlyDifference = Bun.deepEquals(masked?.[1], wanted.body);
+  const isEntered = ({ place }: { readonly place: string }): boolean => Boolean(entered[place]);
+  const texts = matches.map((one) => {
+    if (isEntered(one)) return quoted(entered[one.place] ?? "", one);
+    // Keeping the current secret would not undo a change of that secret.
+    const isToUndo = isOnlyDifference || replacement?.hashes.includes(one.hash) === false;
+    return one.isSame || !isToUndo ? one.text : undefined;
+  });
+  const body = fill(wanted.body, texts);
+  const moved =
+    kind === "alertmanager" && current
+      ? (await import("#routes/editor/secret-addresses.ts")).movedSecrets(current.body, body)
+      : undefined;
+  const missing = matches.filter((one, at) => {
+    if (texts[at] === undefined || isEntered(one) || one.hash === "-")
+      return texts[at] === undefined;
+    if (moved !== undefined) return moved.some((value) => isWrittenAs(value, one.text ?? ""));
+    const addresses = addressesOf(body, one);
+    return !known.some(
+      (old) => old.text === one.text && addresses.isSubsetOf(addressesOf(current?.body ?? {}, old)),
+    );
+  });
+  const kept = matches.filter((one) => !one.isSame && !isEntered(one) && !missing.includes(one));
+  const [missingPlaces, keptPlaces] = [missing, kept].map((all) => all.map(({ place }) => place));
+  return { body, missing: missingPlaces, kept: keptPlaces };
+}
+
+function isWrittenAs(value: string, yaml: string): boolean {
+  try {
+    return String(Bun.YAML.parse(yaml)).trim() === value.trim();
+  } catch {
+    return true;
+  }
+}
+
+/** Throws what a save would throw. */
+async function checked(
+  entry: Entry,
+  before: Version,
+  after: Version,
+  user: Principal,
+  services: Uses,
+) {
+  const { transactions } = services;
+  if (entry.kind === "override") {
+    const save = async (origin: Origin): Promise<void> => {
+      await saveOverride(before?.body, after?.body, user, services);
+      const saved = await KIND_HISTORY.override.read(entry.key, services);
+      await transactions.services.changeLog.record(origin, [{ ...entry, before, after: saved }]);
+    };
+    return { effects: [], warnings: [], save };
+  }
+  const [kind, team] = [kindNamed(entry.kind), (before ?? after)?.team];
+  const [old, next] = [before, after].map((one) => {
+    const definition = one && DESCRIPTORS[kind].actual(one.body, services.clock.now().ms);
+    return definition ? { ...definition, team } : undefined;
+  });
+  const changes: Change[] = [
+    { kind, key: entry.key, name: entry.name, path: "", before: old, after: next },
+  ];
+  await authorizeChanges(user, { team }, changes, services);
+  const steps = await checkedSteps(changes, transactions.services);
+  const { advisories, effects } = await effectsOf(
+    { changes, declared: next ? [next] : [], isEdit: true },
+    services,
+  );
+  const undone = old && transactions.services.owners.undoWarning(old);
+  const save = async (origin: Origin): Promise<void> =>
+    void (await transactions.commit(steps, origin));
+  return { effects, warnings: [...advisories, ...(undone ? [undone] : [])], save };
+}
+
+async function saveOverride(
+  before: JsonRecord | undefined,
+  after: JsonRecord | undefined,
+  user: Principal,
+  { config, sharedOverrides }: Uses,
+): Promise<void> {
+  const one = after ?? before ?? {};
+  const [section, element] = [text(one, "section"), text(one, "element")];
+  const [old, options] = [before, after].map((version) => Object(version?.["options"]));
+  const isListEdit = one["create"] === true && !(before && after);
+  const action = actionOf(
+    isListEdit
+      ? { add: options, remove: after ? [] : [element] }
+      : { set: options, delete: Object.keys(old).filter((name) => !(name in options)) },
+  );
+  const target = {
+    section,
+    element: isListEdit ? undefined : element,
+    isFromOtherHost: user.isOtherHost === true,
+  };
+  const outcome = await (sharedOverrides ?? config).update(target, action);
+  if (outcome.kind !== "done") throw (outcome.kind === "refused" ? invalid : failed)(outcome.error);
+}
+
+/** `check` throws if the definition with this entity tag must not be replaced. */
+export function restore(
+  call: RestoreCall,
+  origin: Origin,
+  check: (tag: string) => void,
+  services: Uses,
+) {
+  const { transactions } = services;
+  const [target] = findChange(call.params.id, call.user, services);
+  return transactions.exclusively(() =>
+    transactions.services.changeLog.lock.run([idOf(target)], async () => {
+      const { entry, plan, save, tag } = await planRestore(call, services);
+      if (plan.changes) check(tag);
+      const missing = plan["missing-secrets"].join(", ");
+      if (missing !== "")
+        throw invalid(
+          `nothing was restored, because the history stores no secrets; enter ${missing} again`,
+        );
+      await save?.({ ...origin, restores: entry.id });
+      return plan;
+    }),
+  );
+}

@@ -1,0 +1,174 @@
+/** Gives the endpoints of single definitions their entity tags, preconditions and history. */
+
+import type { EndpointKey } from "#api/endpoints.ts";
+import {
+  type ChangeKind,
+  checksumOf,
+  type Edit,
+  type Entry,
+  type Version,
+  verbOf,
+} from "#apply/history/entry.ts";
+import { KIND_HISTORY, nameOf } from "#changes/kinds.ts";
+import { tagOf } from "#changes/views.ts";
+import { declaredSections } from "#config/load.ts";
+import { idOf } from "#definitions/definition.ts";
+import type { JsonRecord } from "#definitions/json.ts";
+import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
+import { DESCRIPTORS, kindNamed } from "#definitions/kinds/registry.ts";
+import { keyOf } from "#posted-alerts/check-ins.ts";
+import type { RouteRequest } from "../route.ts";
+import type { HttpServices } from "../services.ts";
+import { applyPatch } from "./json-patch.ts";
+import { checkPreconditions, isConditional, originOf, withTag } from "./preconditions.ts";
+
+export interface EditCall extends RouteRequest {
+  readonly params: Readonly<Record<string, string>>;
+  readonly body: unknown;
+}
+
+const HANDLERS = "/alerts/topics/:topic/handlers";
+const item = <P extends string, M extends string>(path: P, ...methods: readonly M[]) =>
+  methods.map((method) => `${method} ${path}` as const);
+
+/** `apply` and the route editor save through a transaction, which records their changes. */
+const ENDPOINTS: Readonly<Record<ChangeKind, readonly EndpointKey[]>> = {
+  task: ["POST /tasks", ...item("/tasks/:id", "GET", "PATCH", "DELETE")],
+  template: ["POST /templates", ...item("/templates/:id", "GET", "PATCH", "DELETE")],
+  handler: [`POST ${HANDLERS}`, ...item(`${HANDLERS}/:id`, "GET", "PUT", "PATCH", "DELETE")],
+  person: item("/people/:id", "GET", "PUT", "PATCH", "DELETE"),
+  rota: item("/rotas/:id", "GET", "PUT", "DELETE"),
+  plan: item("/silences/plans/:id", "GET", "PUT", "DELETE"),
+  alertmanager: ["DELETE /alerts/routes"],
+  "check-in": ["DELETE /check-ins/:job"],
+  "alert-source": [],
+  override: item("/config/:section", "GET", "POST"),
+  user: [
+    "POST /users",
+    ...item("/users/:name", "GET", "PATCH", "DELETE"),
+    "PUT /sessions/password",
+  ],
+  token: ["POST /tokens", "DELETE /tokens/:id"],
+};
+
+export function kindServedBy(endpoint: EndpointKey): ChangeKind | undefined {
+  return (Object.keys(ENDPOINTS) as ChangeKind[]).find((kind) =>
+    ENDPOINTS[kind].includes(endpoint),
+  );
+}
+
+/** The keys that a request can change. Preconditions apply to the first. A rename has two. */
+export function keysOf(
+  kind: ChangeKind,
+  call: EditCall,
+  services: HttpServices,
+): readonly string[] {
+  const { params, rest, search, user } = call;
+  const { id, name, add, remove } = Object(call.body);
+  const ids = [...new Set([params["id"], id].filter(Boolean))];
+  if (kind === "handler") return ids.map((one) => JSON.stringify([params["topic"], one]));
+  if (kind === "alertmanager") return [routesKeyOf(undefined)];
+  if (kind === "user") return [params["name"] ?? name ?? user.name];
+  if (kind === "check-in")
+    return services.checkIns.select(params["job"] ?? "", search.get("instance") ?? "").map(keyOf);
+  if (kind !== "override") return ids;
+  const [section, ...element] = rest;
+  const added = add?.[declaredSections().find((one) => one.name === section)?.list?.key ?? ""];
+  const listed = [...new Set([added ?? [], remove ?? []].flat())];
+  return (listed.length > 0 ? listed : [element.join("/")]).map((one) => `${section}/${one}`);
+}
+
+/** Runs a read, and adds the tag of the version that it has shown. */
+export async function readTagged(
+  kind: ChangeKind,
+  call: EditCall,
+  services: HttpServices,
+  run: () => Promise<Response>,
+): Promise<Response> {
+  const [key = ""] = keysOf(kind, call, services);
+  // The output of a task is not its definition.
+  if (key === "" || (kind === "task" && key.includes("/"))) return run();
+  // The tag is read first, so that it is never newer than the response.
+  const tag = tagOf(
+    call.user,
+    { kind, key },
+    await KIND_HISTORY[kind].read(key, services),
+    services,
+  );
+  return withTag(await run(), tag);
+}
+
+/** Runs a write, and records what it has changed, even if it then fails. */
+export function editTracked(
+  kind: ChangeKind,
+  call: EditCall,
+  services: HttpServices,
+  edit: () => Promise<unknown>,
+): Promise<{ readonly reply: unknown; readonly verb: Entry["verb"] | "rename" | "none" }> {
+  const { changeLog } = services.transactions.services;
+  const keys = [...keysOf(kind, call, services)];
+  const readAll = () => Promise.all(keys.map((key) => KIND_HISTORY[kind].read(key, services)));
+  return changeLog.lock.run(
+    keys.map((key) => idOf({ kind, key })),
+    async () => {
+      const replaced = await readAll();
+      const [[key = ""], [current = null]] = [keys, replaced];
+      if (isConditional(call) && !isIdentical(kind, call, current))
+        checkPreconditions(call, tagOf(call.user, { kind, key }, current, services));
+      let edits: readonly Edit[] = [];
+      let reply: unknown;
+      let isDone = false;
+      try {
+        reply = await edit();
+        isDone = true;
+        // The server chooses the ID of a token, or of a task that has none, and a patch can rename.
+        if (keys.length === 0 || Array.isArray(call.body)) {
+          const { id } = Object(reply instanceof Response ? await reply.clone().json() : reply);
+          keys.push(...keysOf(kind, { ...call, body: { id } }, services).slice(keys.length));
+        }
+      } finally {
+        edits = (await readAll()).map((saved, at) => {
+          const [before = null, key = ""] = [replaced[at], keys[at]];
+          const name =
+            kind === "token" ? String((saved ?? before)?.body["name"]) : nameOf({ kind, key });
+          // The versions of a user have no password.
+          const isNewPassword = isDone && kind === "user" && before && Object(call.body).password;
+          const after = saved && isNewPassword ? { ...saved, body: {} } : saved;
+          return { kind, key, name, before, after };
+        });
+        await changeLog.record(originOf(call), edits);
+      }
+      const verbs = edits.flatMap((one) => verbOf(one) ?? []);
+      return { reply, verb: verbs.join() === "delete,create" ? "rename" : (verbs[0] ?? "none") };
+    },
+  );
+}
+
+/** True if the request would leave the definition as it is, as when a client repeats a save. */
+function isIdentical(kind: ChangeKind, { body, request }: EditCall, current: Version): boolean {
+  if (current === null || request.method === "DELETE")
+    return current === null && request.method === "DELETE";
+  const [given, old] = [Object(body), current.body];
+  const equals = (next: JsonRecord): boolean =>
+    checksumOf({ ...current, body: next }) === checksumOf(current);
+  if (kind === "user" || kind === "token") return equals({ ...old, ...given });
+  if (kind === "override") {
+    const options = Object(old["options"]);
+    const isRemoving =
+      given.remove?.length > 0 || given.delete?.some((one: string) => one in options);
+    return !isRemoving && Bun.deepEquals({ ...options, ...given.set, ...given.add }, options);
+  }
+  try {
+    const patched = Array.isArray(body) ? applyPatch(structuredClone(old), body) : undefined;
+    if (patched?.kind === "failed") return false;
+    const { id, topic, start, author, cluster } = old;
+    const base = request.method === "PATCH" ? old : { id, topic, start, author, cluster };
+    const { link: _, methods, ...sent } = Object(patched?.document ?? given);
+    const row = { ...(patched ? {} : base), ...sent, ...(methods && { ways: methods }) };
+    const [was, will] = [old, row].map((one) => DESCRIPTORS[kindNamed(kind)].actual(one, 0));
+    return was?.key === will?.key && Bun.deepEquals(was?.texts, will?.texts);
+  } catch {
+    // The route reports an invalid body.
+    return false;
+  }
+}

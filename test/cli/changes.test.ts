@@ -1,0 +1,46 @@
+import { expect, test } from "bun:test";
+import { DefinitionWorld } from "./apply/world.ts";
+
+const handler = (token, repeat) =>
+  `{topic: t, id: x, kind: post, repeat: ${repeat}, options: {url: "http://a.test/?token=${token}"}}`;
+
+async function applied(...texts) {
+  const world = DefinitionWorld.lone();
+  for (const [at, text] of texts.entries()) {
+    world.write({ "git/handlers/x.yaml": text });
+    world.services.clock.advance(1000);
+    expect(await world.run(`apply DIR/git -comment commit-${at}`)).toMatchObject({ code: 0 });
+  }
+  const [{ id }] = JSON.parse((await world.run("changes -output json")).out).changes;
+  return Object.assign(world, { id, current: () => world.services.handlers.get("t", "x") });
+}
+
+test("a change is listed with its comment, shown as a difference, and undone", async () => {
+  await using world = await applied(handler("hunter", "1m"), handler("hunter", "2m"));
+  expect((await world.run("changes -kind handler -id t/* -limit 1")).out).toMatch(
+    /^ID .*\n\w+ .* apply +changed handler t\/x +commit-1\n$/,
+  );
+  const { out } = await world.run(`changes show ${world.id}`);
+  expect(out).toContain("- repeat: 1m\n+ repeat: 2m\n");
+  expect(out).not.toContain("hunter");
+  expect((await world.run(`changes undo ${world.id} -dry-run`)).out).toContain("+ repeat: 1m\n");
+  expect(world.current().repeat).toBe("2m");
+  expect((await world.run(`changes undo ${world.id}`)).out).toEndWith("restored\n");
+  expect(world.current().repeat).toBe("1m");
+  expect((await world.run(`changes undo ${world.id}`)).out).toBe("no differences\n");
+  expect((await world.run("diff DIR/git")).err).toContain("this undoes edits of handler t/x");
+});
+
+test("undoing a new secret fails, and names the flag that supplies the old one", async () => {
+  await using world = await applied(handler("old", "1m"), handler("new", "1m"));
+  expect(await world.run(`changes undo ${world.id}`)).toMatchObject({
+    code: 3,
+    err: expect.stringContaining("add -secret-file url.token=FILE"),
+  });
+  world.write({ token: "old\n" });
+  const ran = await world.run(
+    `changes undo ${world.id} -secret-file url.token=${world.directory}/token`,
+  );
+  expect(ran).toMatchObject({ code: 0 });
+  expect(world.current().options.url).toBe("http://a.test/?token=old");
+});
