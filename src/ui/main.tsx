@@ -30,6 +30,7 @@ const loadOnCall = async () => (await import("./oncall/oncall-page.tsx")).OnCall
 const loadTasks = async () => (await import("./tasks/tasks-page.tsx")).TasksPage;
 const loadTask = async () => (await import("./tasks/task-page.tsx")).TaskPage;
 const loadCheckIns = async () => (await import("./check-ins/check-ins-page.tsx")).CheckInsPage;
+const loadChanges = async () => (await import("./changes/changes-page.tsx")).ChangesPage;
 const loadLog = async () => (await import("./log/log-page.tsx")).LogPage;
 const loadHistory = async () => (await import("./history/history-page.tsx")).HistoryPage;
 const loadConfig = async () => (await import("./config/config-page.tsx")).ConfigPage;
@@ -131,6 +132,8 @@ function pageOf(route: Route) {
           <LazyPage key="history" load={loadHistory} route={route} />
         </WithNight>
       );
+    case "changes":
+      return <LazyPage key="changes" load={loadChanges} route={route} />;
     case "readiness":
       return <LazyPage key="readiness" load={loadReadiness} route={route} />;
     case "cluster":

@@ -30,7 +30,7 @@ export interface AckActions {
   readonly reassign: (alerts: readonly Alert[], handler: string, note: string) => void;
   readonly resolve: (alerts: readonly AlertId[], options?: { readonly force: true }) => void;
   /** Adds to the acknowledgement if there is one, or else to the incident at the time `at`. */
-  readonly addNote: (about: NoteTarget, comment: string) => void;
+  readonly addNote: (about: NoteTarget, comment: string, onSaved: () => void) => void;
   /** Errors, warnings about unreachable members, and the name prompt. The page must render it. */
   readonly feedback: ComponentChildren;
 }
@@ -127,16 +127,19 @@ export function useAckActions(refresh: () => void): AckActions {
             await call("POST /alerts/ends", { body: { alerts: batch, user, ...options } });
         }),
       ),
-    addNote: (alert, comment) =>
-      run((user) => {
-        const { acknowledged, at = "", id, topic } = alert;
-        const errorPrefix = "Could not add the note";
-        if (acknowledged) change(errorPrefix, [alert], { action: "note", user, comment });
-        else
-          void runAction(errorPrefix, () =>
-            call("POST /alerts/incident/notes", { body: { topic, id, at, text: comment, user } }),
-          );
-      }),
+    addNote: (alert, comment, onSaved) =>
+      run((user) =>
+        runAction("Could not add the note", async () => {
+          const { acknowledged, at = "", id, topic } = alert;
+          if (acknowledged)
+            setOutcome(await postChange([alert], { action: "note", user, comment }));
+          else
+            await call("POST /alerts/incident/notes", {
+              body: { topic, id, at, text: comment, user },
+            });
+          onSaved();
+        }),
+      ),
     feedback: (
       <>
         <ErrorMessage text={errorText} />

@@ -2,6 +2,7 @@
  * The API client. It uses relative URLs, so that the UI works under a reverse proxy's path prefix.
  */
 
+import type { Preconditions } from "#api/client.ts";
 import { type ApiRequest, createClient } from "#api/client.ts";
 import type { RequestQuery } from "#api/endpoints.ts";
 import type { HistoryEvent } from "#api/history.ts";
@@ -93,6 +94,15 @@ let changedAt = Number.NEGATIVE_INFINITY;
 /** Responses with an ETag, by path. A 304 returns the same object, which avoids a re-render. */
 const etagCache = new Map<string, { readonly etag: string; readonly value: unknown }>();
 
+const etags = new WeakMap<object, string>();
+
+/** The headers that let a write replace only the version in this response, or only create one. */
+export function ifUnchanged(response: object | undefined): Preconditions {
+  if (response === undefined) return { "If-None-Match": "*" };
+  const etag = etags.get(response);
+  return etag === undefined ? {} : { "If-Match": etag };
+}
+
 /** Treats invalid JSON, such as a truncated response or a proxy's error page, as no response. */
 function parseResponse(text: string): unknown {
   if (text === "") return undefined;
@@ -114,7 +124,7 @@ function isProxySignIn({ type, status }: Response, text: string, isRead: boolean
   return type === "opaqueredirect" || (isRefused && errorIn(text) === undefined);
 }
 
-async function send({ method, path, body, signal }: ApiRequest): Promise<unknown> {
+async function send({ method, path, body, headers, signal }: ApiRequest): Promise<unknown> {
   const isRead = method === "GET";
   const wasRenewing = isRenewing;
   const known = isRead ? etagCache.get(path) : undefined;
@@ -129,6 +139,7 @@ async function send({ method, path, body, signal }: ApiRequest): Promise<unknown
       cache: "no-store",
       headers: {
         ...CSRF_HEADER,
+        ...headers,
         ...(allowsCached ? { "Cache-Control": `max-age=${CACHE_MAX_AGE_MS / 1000}` } : {}),
         ...(body === undefined ? {} : { "Content-Type": "application/json" }),
         ...(known === undefined ? {} : { "If-None-Match": known.etag }),
@@ -165,7 +176,8 @@ async function send({ method, path, body, signal }: ApiRequest): Promise<unknown
   if (!isRead && (warningText !== "" || DEFINITION.test(path))) warn(warningText);
   const value = parseResponse(text);
   const etag = response.headers.get("ETag");
-  if (etag !== null) etagCache.set(path, { etag, value });
+  if (etag !== null && isRead) etagCache.set(path, { etag, value });
+  if (etag !== null) etags.set(Object(value), etag);
   return value;
 }
 

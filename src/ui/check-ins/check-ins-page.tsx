@@ -7,6 +7,7 @@ import { TEAM_LABEL } from "#domain/teams.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { formatFutureTime, formatRoughDuration, pluralize } from "../components/format.ts";
@@ -56,6 +57,7 @@ export function CheckInsPage({ route }: { route: Route }) {
           onChange={(chosen) => updateRoute(route, { team: chosen })}
         />
         {jobs.length > 0 && <p class="aside">{pluralize(jobs.length, "job")}</p>}
+        <ChangesLink kind="check-in" />
       </div>
       <ErrorMessage text={errorText} />
       {jobs.length === 0 && <EmptyState />}

@@ -3,6 +3,7 @@
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { usePolled } from "../api/polled.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CliHint } from "../components/cli-hint.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -60,6 +61,7 @@ export function ConfigPage({ route }: { route: Route }) {
             ? "No overrides"
             : `${pluralize(changed.length, "section")} overridden through the API`}
         </p>
+        <ChangesLink kind="override" />
       </div>
       <ErrorMessage text={errorText} />
       {changed.length > 0 && (

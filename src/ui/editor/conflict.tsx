@@ -1,7 +1,8 @@
 /** Shows the diff when someone else has saved the task, and lets the user choose a version. */
 
+import { LastChange } from "../changes/change-line.tsx";
+import { Changes } from "../changes/diff.tsx";
 import { Time } from "../components/level-icon.tsx";
-import { Changes } from "./changes.tsx";
 import { differences, type SavedTask } from "./editing.ts";
 import type { Editing } from "./use-editing.ts";
 
@@ -13,6 +14,7 @@ export function Conflict({ conflicting, editing }: { conflicting: SavedTask; edi
         <Time at={Date.parse(conflicting.modified)} seconds /> while you were editing. Your version
         differs from theirs as follows:
       </p>
+      <LastChange kind="task" name={conflicting.id} />
       <Changes lines={differences(conflicting, editing)} />
       <p class="go">
         <button type="button" class="act" onClick={editing.adoptSavedVersion}>

@@ -3,7 +3,7 @@
 import type { DesiredState } from "#api/definitions.ts";
 import type { SavedRuleFile } from "#api/rule-files.ts";
 import type { Task } from "#api/tasks.ts";
-import { ApiError, call, warn } from "../api/api.ts";
+import { ApiError, call, ifUnchanged, warn } from "../api/api.ts";
 import type { SavedTask } from "./editing.ts";
 
 /** The file and the group of the rules that the form creates. */
@@ -62,7 +62,12 @@ export async function saveRuleFile(
   );
   if (other !== undefined)
     throw new ApiError(400, `task ${other.name} already exists; rename the rule or the file`);
-  const { changes, warnings } = await call("POST /definitions/apply", { body });
+  // The plan's tag is that of the versions that were opened only if they are still unchanged.
+  if (saved !== undefined) await unchangedTasksOf(saved);
+  const { changes, warnings } = await call("POST /definitions/apply", {
+    body,
+    headers: ifUnchanged(plan),
+  });
   const ofTeam = team !== "" && changes.some(({ change }) => change !== "create");
   const undone = ofTeam ? [`the next apply of team ${team} undoes this change`] : [];
   warn([...undone, ...warnings].join("; "));

@@ -8,12 +8,12 @@ import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
+import { Changes } from "../changes/diff.tsx";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { InputField, RadioGroup } from "../components/form.tsx";
 import { saveTaskForTeam } from "../teams/apply.ts";
 import { TeamField } from "../teams/team-field.tsx";
-import { Changes } from "./changes.tsx";
 import { differences, type SavedTask, saveRequest, type Written } from "./editing.ts";
 import type { TeamChoice } from "./notification-fields.tsx";
 import { NEW_FILE, saveRuleFile } from "./rule-file.ts";
@@ -55,7 +55,9 @@ export function SaveForm(props: Props) {
     isRuleFile ? (saved?.ruleFile?.name ?? NEW_FILE) : (saved?.id ?? props.proposed),
   );
   const [source, setSource] = useState(props.source);
-  const [runs, setRuns] = useState(saved === undefined || isRuleFile || saved.status === "enabled");
+  // Until the user chooses, the checkbox follows the base version, which can change meanwhile.
+  const [runs = saved === undefined || isRuleFile || saved.status === "enabled", setRuns] =
+    useState<boolean>();
   const [isShared, setShared] = useState(saved === undefined || saved.cluster === true);
   const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
@@ -91,7 +93,7 @@ export function SaveForm(props: Props) {
       onSaved({ id, "template-id": saved?.["template-id"] ?? "", script, vars, ...known });
     } catch (error) {
       const { status, message } = error as ApiError;
-      const isConflict = status === 409 && saved !== undefined;
+      const isConflict = (status === 409 || status === 412) && saved !== undefined;
       if (isConflict) onConflict();
       setErrorText(
         isConflict ? "Not saved: someone else changed this rule. See the conflict above." : message,

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Night } from "#api/oncall-report.ts";
 import { kindName } from "#domain/service-names.ts";
 import { type ApiError, call } from "../api/api.ts";
+import { useConflict } from "../changes/use-conflict.tsx";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { Dropdown, FormError, InputField } from "../components/form.tsx";
@@ -19,6 +20,8 @@ import { ServiceNotice } from "./service-notice.tsx";
 
 /** A new on-call handler sends one message for an outage, instead of one per alert. */
 const PAGING_GROUP = { by: "topic", wait: "2s", interval: "1m", max: 1_000 } as const;
+
+const SAVED_KEYS = ["kind", "match", "options", "group", "keep", "after", "repeat"] as const;
 
 interface Props {
   /** The initial definition. Its ID is empty for a new handler. */
@@ -49,15 +52,22 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
     kind,
     typed,
   );
+  const { conflict, guard } = useConflict<Omit<Definition, "topic">>(
+    { kind: "handler", name: `${from.topic}/${from.id}` },
+    isNew ? undefined : from,
+    SAVED_KEYS,
+  );
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     if ("errorText" in definition) return setErrorText(definition.errorText);
     const params = { topic: definition.topic, id: from.id };
     try {
-      await editHandler((query) =>
-        isNew
-          ? call("POST /alerts/topics/:topic/handlers", { params, query, body: definition })
-          : call("PUT /alerts/topics/:topic/handlers/:id", { params, query, body: definition }),
+      const read = () => call("GET /alerts/topics/:topic/handlers/:id", { params });
+      const key = isNew
+        ? "POST /alerts/topics/:topic/handlers"
+        : "PUT /alerts/topics/:topic/handlers/:id";
+      await guard(read, definition, (headers) =>
+        editHandler((query) => call(key, { params, query, headers, body: definition })),
       );
       onDone(event.submitter?.getAttribute("name") === "test" ? definition : undefined);
     } catch (error) {
@@ -101,6 +111,7 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
           . A handler sends its alerts in addition, without their grouping.
         </p>
       )}
+      {conflict}
       <FormError prefix="Could not save the handler" text={errorText} />
       <div class="go">
         <button type="submit" class="primary" disabled={isIncomplete}>

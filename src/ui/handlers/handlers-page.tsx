@@ -6,6 +6,7 @@ import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import type { Definition } from "../components/commands.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -245,6 +246,11 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
         {isOpen && (
           <>
             <Queue topic={topic} handler={handler} defined={defined} />
+            {defined !== undefined && (
+              <p>
+                <ChangesLink kind="handler" name={`${topic}/${handler}`} />
+              </p>
+            )}
             {defined !== undefined && (
               <Permitted to="api">
                 <ConfirmButton action="Delete" target={handler} onConfirm={onDelete} />

@@ -3,6 +3,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { kindName } from "#domain/service-names.ts";
 import type { ApiError } from "../api/api.ts";
+import { call } from "../api/api.ts";
+import { useConflict } from "../changes/use-conflict.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormError } from "../components/form.tsx";
 import { StatusIcon } from "../components/level-icon.tsx";
@@ -46,13 +48,19 @@ export function ServiceForm({ name, onClose, isInDialog = false }: Props) {
     loadService(name).then(setElement, ({ message }: Error) => setErrorText(message));
   }, [name]);
   useInitialFocus(() => form.current?.querySelector<HTMLElement>(".options input"), [element]);
+  const subject = { kind: "override", name: `${name}*` } as const;
+  const { conflict, guard } = useConflict<Pick<ConfigElement, "options">>(subject, element, [
+    "options",
+  ]);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (element === undefined) return;
     setErrorText("");
     setSaved(undefined);
     try {
-      const failed = await saveService(element, typed);
+      const params = { section: element.section, element: element.name };
+      const read = () => call("GET /config/:section/:element", { params });
+      const failed = await guard(read, {}, (headers) => saveService(element, typed, headers));
       setSaved({ failed });
       setSaved({ failed, test: await testService(name) });
     } catch (error) {
@@ -100,6 +108,7 @@ export function ServiceForm({ name, onClose, isInDialog = false }: Props) {
           {fields(settings.filter(isAdvanced))}
         </details>
       )}
+      {conflict}
       <FormError prefix="Could not save the settings" text={errorText} />
       {saved !== undefined && <Outcome {...{ name, isInDialog }} {...saved} />}
       <div class="go">

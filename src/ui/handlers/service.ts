@@ -1,5 +1,6 @@
 /** Loads, saves and tests the configuration of a notification service. */
 
+import type { Preconditions } from "#api/client.ts";
 import type { ResponseBody } from "#api/endpoints.ts";
 import { call } from "../api/api.ts";
 import { type ConfigElement, load } from "../config/section.ts";
@@ -53,6 +54,7 @@ export type MemberFailure = NonNullable<ResponseBody<"POST /config/:section">>["
 export async function saveService(
   { section, name }: ConfigElement,
   typed: ReadonlyMap<Setting, string>,
+  headers: Preconditions,
 ): Promise<readonly MemberFailure[]> {
   const changed = [...typed].map(([{ name: option, takes }, text]) => [
     option,
@@ -61,6 +63,7 @@ export async function saveService(
   const response = await call("POST /config/:section/:element", {
     params: { section, element: name },
     query: { everywhere: true },
+    headers,
     body: { set: { ...Object.fromEntries(changed), enabled: true } },
   });
   return response?.failed ?? [];

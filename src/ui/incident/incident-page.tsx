@@ -14,6 +14,7 @@ import type { Alert } from "../alerts/alert.ts";
 import { Latest } from "../alerts/latest.tsx";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";
+import { ChangeLine } from "../changes/change-line.tsx";
 import { CopyButton } from "../components/copy-button.tsx";
 import { formatDuration, pluralize } from "../components/format.ts";
 import { LevelIcon } from "../components/level-icon.tsx";
@@ -108,7 +109,21 @@ export function IncidentPage({ route }: { route: Route }) {
           {selected && <AlertTimeline data={selected} {...{ past, now }} />}
           {whole && <Timeline entries={whole.timeline} />}
           {canRespond && (incident || subject.level !== "OK") && (
-            <Note add={(text) => actions.addNote(selected?.alert ?? query, text)} />
+            <Note
+              add={(text, onSaved) => actions.addNote(selected?.alert ?? query, text, onSaved)}
+            />
+          )}
+          {incident?.changes && (
+            <section class="post-mortem">
+              <h2 class="caption">Changes in the day before</h2>
+              <ol class="lines change-list">
+                {incident.changes.map((change) => (
+                  <li key={change.id}>
+                    <ChangeLine change={change} />
+                  </li>
+                ))}
+              </ol>
+            </section>
           )}
           {incident && (
             <section class="post-mortem">

@@ -5,12 +5,11 @@ import { useState } from "preact/hooks";
 /** The server's limit for all notes of an alert combined. */
 const LENGTH_MAX = 500;
 
-export function Note({ add }: { add: (text: string) => void }) {
+export function Note({ add }: { add: (text: string, onSaved: () => void) => void }) {
   const [text, setText] = useState("");
   const submit = (event: Event): void => {
     event.preventDefault();
-    add(text.trim());
-    setText("");
+    add(text.trim(), () => setText((now) => (now === text ? "" : now)));
   };
   return (
     <form class="note-form" onSubmit={submit}>

@@ -11,6 +11,7 @@ const PAGES = [
   ["tasks", "Rules"],
   ["routes", "Routes"],
   ["handlers", "Handlers"],
+  ["changes", "Changes"],
   ["readiness", "Readiness"],
   ["cluster", "Cluster"],
   ["log", "Server"],

@@ -1,6 +1,6 @@
 /** The sign-in and the rotas that a new person gets in the same form. */
 
-import { call } from "../api/api.ts";
+import { call, ifUnchanged } from "../api/api.ts";
 import { usePermits } from "../api/user.ts";
 import { Name } from "../components/name.tsx";
 import type { Schedule } from "../oncall/schedule.ts";
@@ -17,8 +17,10 @@ export async function changeRotation(
   id: string,
   change: (people: readonly string[]) => readonly string[],
 ): Promise<void> {
-  const { start: _, ...rota } = await call("GET /rotas/:id", { params: { id } });
-  await call("PUT /rotas/:id", { params: { id }, body: { ...rota, people: change(rota.people) } });
+  const current = await call("GET /rotas/:id", { params: { id } });
+  const { start: _, ...rota } = current;
+  const body = { ...rota, people: change(rota.people) };
+  await call("PUT /rotas/:id", { params: { id }, body, headers: ifUnchanged(current) });
 }
 
 /** The user has the person's ID as their name, which links the two. It can be repeated after an error. */

@@ -1,11 +1,13 @@
 /** The page of a person: contact methods, time off and upcoming shifts. */
 
 import { useEffect, useState } from "preact/hooks";
+import type { Preconditions } from "#api/client.ts";
 import type { Person } from "#api/oncall.ts";
 import { checkNewPassword } from "#domain/passwords.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanCreate, useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { InputField } from "../components/form.tsx";
@@ -122,13 +124,13 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     setBase(from);
     setDraft(draftOf(from));
   };
-  const save = async (person: Person): Promise<Person> => {
+  const save = async (person: Person, headers?: Preconditions): Promise<Person> => {
     const { id, away, ways } = person;
     const methods = JSON.stringify(ways) === JSON.stringify(base?.ways) ? {} : { methods: ways };
     if (isSelfService)
-      return call("PATCH /people/:id", { params: { id }, body: { away, ...methods } });
+      return call("PATCH /people/:id", { params: { id }, body: { away, ...methods }, headers });
     if (joining?.password) checkNewPassword(joining.password);
-    const made = await store.save(person);
+    const made = await store.save(person, headers);
     if (joining === undefined) return made;
     try {
       await join(id, joining);
@@ -201,6 +203,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
           {base !== undefined && team !== "" && `Team ${team}. `}
           {base !== undefined && formatStatus(base, turns[0], at)}
         </p>
+        {base && <ChangesLink kind="person" name={base.id} />}
         {canEdit && (
           <div class="go">
             {canEditAll && id !== "" && (
@@ -234,6 +237,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
       <FieldError validationError={validationError} of={["", "id", "password", "people"]} />
       {saving.conflicting !== undefined && (
         <EditConflict
+          kind="person"
           conflicting={saving.conflicting}
           isNew={base === undefined}
           take={() => {

@@ -5,6 +5,7 @@ import type { Rota } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { clearResponseCache, usePolled } from "../api/polled.ts";
 import { useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { InputField } from "../components/form.tsx";
@@ -156,6 +157,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
           </h1>
         )}
         {id !== "" && team !== "" && <p class="aside">Team {team}</p>}
+        {id !== "" && <ChangesLink kind="rota" name={id} />}
         {isSaved && !isChanged && (
           <p class="aside" role="status">
             Saved.
@@ -204,6 +206,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
       <FieldError validationError={validationError} of={["", "id"]} />
       {saving.conflicting !== undefined && (
         <EditConflict
+          kind="rota"
           conflicting={saving.conflicting}
           isNew={base === undefined}
           take={() => {

@@ -6,6 +6,7 @@ import { parseLabels } from "#matchers/label-text.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useOwnTeams } from "../api/user.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { CliHint } from "../components/cli-hint.tsx";
 import { pluralize } from "../components/format.ts";
@@ -90,6 +91,7 @@ function Routes({ file, found, reload, rotas, route, status }: Props) {
       <div class="heading">
         <h1>Routes</h1>
         <TeamFilter route={route} />
+        <ChangesLink kind="alertmanager" />
         <span class="go">
           <OpenButton
             editor={editor}

@@ -7,6 +7,7 @@ import { shellWord } from "#lib/formats/shell-word.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { call } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
+import { useConflict } from "../changes/use-conflict.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormButtons, InputField, useSubmit } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
@@ -38,11 +39,18 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
   useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field"));
   const zone = plan?.zone ?? ownZone();
   const author = user || typed.trim() || "browser";
+  const { conflict, guard } = useConflict<RecurringSilence>({ kind: "plan", name: id }, plan, [
+    "matchers",
+    "zone",
+    "hours",
+    "comment",
+  ]);
   const { errorText, submit } = useSubmit(async () => {
-    await call("PUT /silences/plans/:id", {
-      params: { id },
-      body: { matchers, zone, hours, author, comment },
-    });
+    const [params, body] = [{ id }, { matchers, zone, hours, author, comment }];
+    const read = () => call("GET /silences/plans/:id", { params });
+    await guard(read, body, (headers) =>
+      call("PUT /silences/plans/:id", { params, body, headers }),
+    );
     if (user === "") remember(typed);
     onDone();
   });
@@ -75,6 +83,7 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
       )}
       <HoursField {...{ hours, setHours, zone }} />
       <ReasonFields {...{ comment, setComment, user, typed, setTyped }} example="Weekly backup" />
+      {conflict}
       <p class="covers" role="status">
         {errorText === "" ? (
           missingInput ||

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import type { RecurringSilence } from "#api/silences.ts";
 import { call } from "../api/api.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Name } from "../components/name.tsx";
@@ -64,6 +65,7 @@ function RecurringSilenceRow({ plan, refresh, onDelete }: LineProps) {
         <small>{zone}</small>
       </span>
       <span class="go">
+        <ChangesLink kind="plan" name={id} />
         <Permitted to="api">
           <button
             type="button"

@@ -9,6 +9,7 @@ import { shellWord } from "#lib/formats/shell-word.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
+import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
@@ -165,6 +166,7 @@ function Head({ task, all, rule, refresh }: HeadProps) {
           {task.team ? `Team ${task.team}, modified` : "Modified"}{" "}
           <Time at={Date.parse(task.modified)} />
         </p>
+        <ChangesLink kind="task" name={task.id} />
         <p class="go">
           <Permitted to="api" team={task.team}>
             <a class="act" href={linkTo("editor", { id: task.id })}>

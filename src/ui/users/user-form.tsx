@@ -5,6 +5,7 @@ import type { User } from "#api/users.ts";
 import { checkNewPassword } from "#domain/passwords.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { call } from "../api/api.ts";
+import { useConflict } from "../changes/use-conflict.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormButtons, FormError, InputField, useSubmit } from "../components/form.tsx";
 import { type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
@@ -25,12 +26,23 @@ export function UserForm({ user, onDone, onCancel }: Props) {
   useInitialFocus(() => form.current?.querySelector("input"));
   const type = draft.isAdmin ? "admin" : "normal";
   const permissions = permissionsOf(draft);
+  const { conflict, guard } = useConflict<User>({ kind: "user", name }, user, [
+    "type",
+    "permissions",
+  ]);
   const { errorText, submit } = useSubmit(async () => {
     // An empty field keeps the current password.
     if (password !== "") checkNewPassword(password);
     const body = { type, permissions, ...(password === "" ? {} : { password }) } as const;
-    if (user === undefined) await call("POST /users", { body: { name, ...body } });
-    else await call("PATCH /users/:name", { params: { name: user.name }, body });
+    const params = { name };
+    await guard(
+      () => call("GET /users/:name", { params }),
+      body,
+      (headers) =>
+        user === undefined
+          ? call("POST /users", { body: { name, ...body }, headers })
+          : call("PATCH /users/:name", { params, body, headers }),
+    );
     onDone();
   });
   const verb = user === undefined ? "add" : "grant";
@@ -62,6 +74,7 @@ export function UserForm({ user, onDone, onCancel }: Props) {
         onChange={setPassword}
       />
       <PermissionFields {...{ draft, setDraft }} />
+      {conflict}
       <FormError prefix="Could not save the user" text={errorText} />
       <FormButtons
         action={user === undefined ? "Create user" : "Save"}

@@ -260,7 +260,7 @@ test("the CLI behind a proxy exports no secret, and its dry run names the progra
     `${daemon.url}${V1}/templates`,
     JSON.stringify({ id: "plain", script: "stream|from()" }),
   );
-  await remote("export", files, "-only", "plain");
+  await remote("export", files, "-only", "templates/plain");
 
   mkdirSync(join(files, "tasks"), { recursive: true });
   writeFileSync(join(files, "alertmanager.yml"), "route: {receiver: a}\nreceivers: [{name: a}]");

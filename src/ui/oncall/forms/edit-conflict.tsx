@@ -1,17 +1,19 @@
 /** Shows the version that someone else has saved, and lets the user choose which one to keep. */
 
+import { LastChange, type Subject } from "../../changes/change-line.tsx";
 import { escapeHidden } from "../../components/name.tsx";
 import { yamlText } from "./yaml-text.ts";
 
 interface Props {
-  readonly conflicting: object;
+  readonly kind: Subject["kind"];
+  readonly conflicting: { readonly id: string };
   /** The user was creating a new definition, but the ID is taken. */
   readonly isNew: boolean;
   readonly take: () => void;
   readonly keep: () => void;
 }
 
-export function EditConflict({ conflicting, isNew, take, keep }: Props) {
+export function EditConflict({ kind, conflicting, isNew, take, keep }: Props) {
   return (
     <section class="edit-conflict" role="alert">
       <p>
@@ -21,6 +23,7 @@ export function EditConflict({ conflicting, isNew, take, keep }: Props) {
         Saved version:
       </p>
       <pre>{escapeHidden(yamlText(conflicting))}</pre>
+      <LastChange kind={kind} name={conflicting.id} />
       <p class="go">
         <button type="button" class="act" onClick={take}>
           Discard my changes

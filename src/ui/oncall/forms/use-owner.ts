@@ -16,8 +16,8 @@ export function useOwner<T extends Person | Rota>(direct: Store<T>, id: string |
   const [canCreate, canEditAll, canEditTeam] = [useCanCreate(), useCanEdit(), useCanEdit(team)];
   const ofTeam: Store<T> = {
     ...direct,
-    async save(wanted) {
-      await saveForTeam(team, kind, wanted);
+    async save(wanted, headers) {
+      await saveForTeam(team, kind, wanted, headers);
       const saved = (await direct.list()).find((one) => one.id === wanted.id) ?? wanted;
       return direct.completeApply?.(wanted, saved) ?? saved;
     },

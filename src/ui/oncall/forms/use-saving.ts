@@ -1,8 +1,9 @@
 /** Saves a person or rota, and detects edit conflicts. */
 
 import { useState } from "preact/hooks";
+import type { Preconditions } from "#api/client.ts";
 import type { Person, Rota } from "#api/oncall.ts";
-import { type ApiError, call } from "../../api/api.ts";
+import { type ApiError, call, ifUnchanged } from "../../api/api.ts";
 import { parseValidationError, type ValidationError } from "./field-error.tsx";
 import { mergeEdits } from "./merge-edits.ts";
 
@@ -10,7 +11,8 @@ export interface Store<T> {
   readonly kind: "person" | "rota";
   /** Fetches the whole list, because fetching a new ID would log a 404 in the console. */
   list(): Promise<readonly T[]>;
-  save(body: T): Promise<T>;
+  read(id: string): Promise<T>;
+  save(body: T, headers?: Preconditions): Promise<T>;
   remove(id: string): Promise<unknown>;
   /** Makes the changes that `apply` leaves out, because a file must not make them. */
   completeApply?(wanted: T, saved: T): Promise<T>;
@@ -26,14 +28,16 @@ export const PEOPLE: Store<Person> = {
       : saved;
   },
   list: async () => (await call("GET /people")).people,
-  save: (body) => call("PUT /people/:id", { params: { id: body.id }, body }),
+  read: (id) => call("GET /people/:id", { params: { id } }),
+  save: (body, headers) => call("PUT /people/:id", { params: { id: body.id }, body, headers }),
 };
 
 export const ROTAS: Store<Rota> = {
   kind: "rota",
   remove: (id) => call("DELETE /rotas/:id", { params: { id } }),
   list: async () => (await call("GET /rotas")).rotas,
-  save: (body) => call("PUT /rotas/:id", { params: { id: body.id }, body }),
+  read: (id) => call("GET /rotas/:id", { params: { id } }),
+  save: (body, headers) => call("PUT /rotas/:id", { params: { id: body.id }, body, headers }),
 };
 
 export interface Saving<T> {
@@ -42,8 +46,8 @@ export interface Saving<T> {
   /** The conflicting version that someone else saved. */
   readonly conflicting: T | undefined;
   /**
-   * `base` is the version that the edit started from, if any. `overwrites` skips the conflict
-   * check.
+   * `base` is the version that the edit started from, if any. `overwrites` replaces the conflicting
+   * version that was shown.
    */
   readonly save: (wanted: T, base: T | undefined, overwrites?: boolean) => Promise<void>;
   /** Dismisses the conflict. */
@@ -61,12 +65,13 @@ export function useSaving<T extends Person | Rota>(
     setBusy(true);
     setValidationError(undefined);
     try {
-      const known = overwrites
-        ? undefined
-        : (await store.list()).find(({ id }) => id === wanted.id);
-      const merged = known === undefined ? wanted : base && mergeEdits(base, wanted, known);
+      const exists = (await store.list()).some(({ id }) => id === wanted.id);
+      const known = exists ? await store.read(wanted.id) : undefined;
+      const isSeen = overwrites && JSON.stringify(known) === JSON.stringify(conflicting);
+      const merged =
+        known === undefined || isSeen ? wanted : base && mergeEdits(base, wanted, known);
       setConflicting(merged === undefined ? known : undefined);
-      if (merged !== undefined) onSaved(await store.save(merged));
+      if (merged !== undefined) onSaved(await store.save(merged, ifUnchanged(known)));
     } catch (error) {
       setValidationError(parseValidationError((error as ApiError).message));
     }
