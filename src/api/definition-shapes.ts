@@ -103,6 +103,10 @@ const rota = {
     maybe(closed({ kind, options: maybe(options()) })),
     "announce: {kind: slack, options: {channel: ops}}",
   ),
+  "slack-group": hinted(
+    maybe(string("The handle of a Slack user group that is kept equal to who is on call.")),
+    "slack-group: oncall-db",
+  ),
 };
 /** The compiler and `test/conformance/rota-fields.test.ts` ask for a new field wherever it belongs. */
 export type RotaField = keyof typeof rota;

@@ -71,6 +71,9 @@ export const Rota = named("Rota", {
       options: optional(options()),
     }),
   ),
+  "slack-group": optional(
+    string("The handle of a Slack user group that is kept equal to who is on call."),
+  ),
 } satisfies Record<RotaField, unknown>);
 export type Rota = Static<typeof Rota>;
 

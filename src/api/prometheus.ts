@@ -31,16 +31,15 @@ export const PrometheusRule = named("PrometheusRule", {
 });
 export type PrometheusRule = Static<typeof PrometheusRule>;
 
-export const PrometheusRecordingRule = named("PrometheusRecordingRule", {
+const PrometheusRecordingRule = named("PrometheusRecordingRule", {
   name: string(),
   query: string(),
   labels: map(string()),
-  health: oneOf(["unknown", "ok", "err"]),
+  health: PrometheusRule.properties.health,
   lastError: optional(string()),
   ...evaluated,
   type: Type.Literal("recording"),
 });
-export type PrometheusRecordingRule = Static<typeof PrometheusRecordingRule>;
 
 export const RuleGroup = named("RuleGroup", {
   name: string(),
@@ -62,7 +61,6 @@ export const RuleSettings = named("RuleSettings", {
   "critical-severities": list(string()),
   "info-severities": list(string()),
   "record-rules": optional(list(string(), "The types of servers whose recording rules run.")),
-  upgrading: optional(boolean("Recording rules wait until every member is upgraded.")),
 });
 export type RuleSettings = Static<typeof RuleSettings>;
 

@@ -20,6 +20,7 @@ export interface SocketListener {
   connected(): void;
   /** The envelope has been confirmed already, because Slack allows only three seconds for that. */
   interaction(payload: unknown): void;
+  command?(payload: unknown): void;
 }
 
 /**
@@ -59,6 +60,7 @@ export async function listenToSlack(
       isConnected = true;
       listener.connected();
     } else if (type === "interactive") listener.interaction(payload);
+    else if (type === "slash_commands") listener.command?.(payload);
     else if (type === "disconnect" && reason === "link_disabled")
       reject(new Error("Socket Mode is turned off in the settings of the Slack app"));
     else if (type === "disconnect" && (!isConnected || reason === "too_many_websockets"))

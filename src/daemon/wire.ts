@@ -48,7 +48,6 @@ import { openClickListeners } from "./start/chat.ts";
 import type { ReloadStatus } from "./start/doctor.ts";
 import { openDoctor } from "./start/doctor.ts";
 import { loadUserFunctions } from "./start/engine.ts";
-import { reloadAfterUpgrade } from "./start/recording.ts";
 import { openSelfMonitoring } from "./start/self-monitoring.ts";
 import type { Subscribing } from "./start/subscriptions.ts";
 import { openSubscriptions } from "./start/subscriptions.ts";
@@ -166,7 +165,6 @@ export async function wire(
   const scrapers = await openScrapers(base.overrides, inputParts, closers);
   for (const input of [udp, inputs, scrapers]) registry.statistics.push(() => input.statistics());
   const load = openLoad(base, tasks, closers);
-  reloadAfterUpgrade(membership, tasks.ruleSettings, () => void load?.run());
   const readiness = new ReadyProbe({
     membership,
     // A rollout swaps the second Alertmanager only when the first replacement is ready.
@@ -208,8 +206,8 @@ export async function wire(
   if (config["email-input"].enabled)
     await (await import("./start/email-input.ts")).openEmailInput(parts, api, closers);
   listenersOpened();
-  const clicks = openClickListeners(parts, api, closers);
-  openSelfMonitoring({ ...parts, clicks }, closers);
+  const chat = openClickListeners(parts, api, closers);
+  openSelfMonitoring({ ...parts, ...chat }, closers);
   closers.push(watchDescriptors({ clock: options.clock, log }));
   return {
     subscriptions: subscribing.subscriptions,

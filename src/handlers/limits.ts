@@ -122,3 +122,6 @@ export const TELEGRAM_POLL_SECONDS = 25;
 /** Updates per request, and the size of the response. Each update quotes a message. */
 export const TELEGRAM_UPDATES_MAX = 20;
 export const TELEGRAM_UPDATES_BYTES_MAX = 2_097_152;
+
+/** The list of a workspace's user groups, with their members. */
+export const SLACK_GROUPS_BYTES_MAX = 8 * 1024 * 1024;

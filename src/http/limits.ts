@@ -173,3 +173,6 @@ export const SIGN_IN_ERROR_LENGTH_MAX = 400;
 
 /** Maximum large request bodies that are decompressed at a time. Others wait for their turn. */
 export const DECOMPRESSIONS_MAX = 4;
+
+/** Maximum rotas or alerts in the answer to a Slack command. */
+export const SLACK_LISTED_MAX = 25;

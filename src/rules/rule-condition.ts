@@ -3,7 +3,7 @@
 import { LEVEL_NAMES } from "#alert/level.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { Calls } from "#engine/calls.ts";
-import { recordingGroupsOf } from "#engine/prometheus/recording-group.ts";
+import { recordingRulesOf } from "#engine/prometheus/recording-group.ts";
 import { formatTickDuration } from "#lib/duration.ts";
 import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 import { ancestorsOf } from "#tick/environment.ts";
@@ -16,7 +16,7 @@ const BY_SEVERITY = /(?:^| AND )"severity" [=!]~ \/\(\?i\).*\/$/;
 /** Empty for a task without an alert node or recording rules. */
 export function conditionOf(nodes: readonly NodeDefinition[]): string {
   const alerts = nodes.filter(({ type }) => type.method === "alert");
-  const metrics = recordingGroupsOf(nodes).flatMap(({ rules }) => rules.map(({ name }) => name));
+  const metrics = nodes.flatMap(recordingRulesOf).map(({ name }) => name);
   const records = metrics.length > 0 ? [`records ${[...new Set(metrics)].join(", ")}`] : [];
   const text = [...new Set(alerts.map(conditionOfAlert)), ...records]
     .join("; ")

@@ -57,17 +57,7 @@ export const SCHEMA_VALUES_MAX = 1_000;
 export const SCHEMA_LISTS_MAX = 1_000;
 
 /** Maximum samples of recording rules that wait for their store, on one member. */
-export const RECORDING_BUFFER_SAMPLES_MAX = 1_000_000;
-
-/** The backoff of a failed write doubles from the first value to the second. */
-export const RECORDING_RETRY_FIRST_MS = 250;
+export const RECORDING_BUFFER_MAX = 1_000_000;
 export const RECORDING_RETRY_MAX_MS = 5_000;
-
 /** How often a rule's rejected samples are halved, in search of the duplicates among them. */
 export const RECORDING_SPLITS_MAX = 32;
-
-/** A member that takes over a group evaluates the ticks of this period, or at least the last one. */
-export const RECORDING_TAKEOVER_MS = 30_000;
-
-/** How often a group's unchanged status is shared. Well under Prometheus' five-minute lookback. */
-export const RECORDING_STATUS_MS = 60_000;

@@ -5,7 +5,7 @@
  */
 
 import { MISSING_DBRP } from "#domain/api-error-texts.ts";
-import { recordingGroupsOf } from "#engine/prometheus/recording-group.ts";
+import { recordingRulesOf } from "#engine/prometheus/recording-group.ts";
 import { partitionError } from "#engine/runtime/partition-lint.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { invalid } from "#lib/request-error.ts";
@@ -28,7 +28,7 @@ export function checkScript(
  * member cannot run it yet.
  */
 export function checkPartitions(language: Language, script: ScriptResult): void {
-  if (language.isUpgraded?.() === false && recordingGroupsOf(script.nodes).length > 0)
+  if (language.isUpgraded?.() === false && script.nodes.flatMap(recordingRulesOf).length > 0)
     throw invalid("recording rules cannot run until every member is upgraded");
   const error = partitionError(script, language.partitionTags());
   if (error !== undefined) throw invalid(error);

@@ -48,6 +48,10 @@ export async function teamLimitErrors(
     const senders = await sendersOf(definition);
     for (const sender of senders)
       errors.push(...at(sender.where, senderLimitError(sender, kind, kinds)));
+    // A user group can give access to private channels.
+    const group = kind === "rota" && body["slack-group"];
+    if (group && group !== services.oncall.rotas().find(({ id }) => id === name)?.["slack-group"])
+      errors.push(`rota ${name}: a team cannot choose a slack-group; an administrator can set it`);
     if (kind === "handler")
       errors.push(...at(`handler ${name}`, teamTopicError(text(body, "topic"), team)));
     const job =

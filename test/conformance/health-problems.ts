@@ -21,11 +21,11 @@ import {
   splitIssues,
 } from "#health/checks/partitions.ts";
 import { failingHandlerIssues, omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
-import { recordingWriteIssues } from "#health/checks/recording-writes.ts";
 import { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import { RotaCheck } from "#health/checks/rotas.ts";
 import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
+import { slackGroupIssues } from "#health/checks/slack-groups.ts";
 import { timeZoneIssues, ungrantedIssues } from "#health/checks/source-exceptions.ts";
 import { downSubscriptionIssues, SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
@@ -69,7 +69,7 @@ export const PROBLEMS = {
     ),
   chatButtons: () => chatButtonIssues([{ name: "Slack", problem: "refused" }], SELF.name),
   combiningRules: () => combiningIssues(new Map([["sum", "it combines partitions"]])),
-  recordingWrites: () => recordingWriteIssues([{ entry: "main", problem: "refused" }]),
+  slackGroups: () => slackGroupIssues([{ rota: "db", group: "oncall", why: "refused" }]),
   unreadableData: () => unreadableDataIssues(["silences/1"], SELF.name),
   dailySummary: () => [recorded("rule", "unreached:summary")],
   expiringCertificates: () => [

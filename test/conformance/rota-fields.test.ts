@@ -21,6 +21,7 @@ const ROTA = {
   holidays: ["2027-05-06"],
   rest: "web",
   announce: { kind: "slack", options: { channel: "ops" } },
+  "slack-group": "oncall-storage",
 };
 
 const FIELDS = Object.keys(RotaDraft.properties);

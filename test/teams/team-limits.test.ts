@@ -56,6 +56,7 @@ test.each([
   ["no template db", declared("task", { id: "a", "template-id": "db" })],
   ["kind exec", person("exec", { prog: "/bin/true" })],
   ["kind log", rota({ announce: { kind: "log", options: { path: "/tmp/a" } } })],
+  ["slack-group", rota({ "slack-group": "admins" })],
   ["kind publish", declared("handler", { topic: "web", id: "a", kind: "publish" })],
   ["kind alertmanager-receiver", person("alertmanager-receiver", {})],
   ["option endpoint", person("post", { url: "http://a.test", Endpoint: "db" })],

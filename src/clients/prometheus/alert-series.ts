@@ -11,14 +11,9 @@ export class AlertSeries {
   /** Returns the request bodies for one evaluation. */
   encode(ms: number, active: readonly ActiveAlert[]): readonly Uint8Array<ArrayBuffer>[] {
     const current = new Map(active.map(labelsOf).map((labels) => [labels.toBase64(), labels]));
-    const samples: WrittenSample[] = [...current.values()].map((labels) => ({
-      labels,
-      ms,
-      value: 1,
-    }));
-    for (const [key, labels] of this.#previous) {
-      if (!current.has(key)) samples.push({ labels, ms, value: undefined });
-    }
+    const samples: WrittenSample[] = [];
+    for (const labels of current.values()) samples.push({ labels, ms, value: 1 });
+    for (const [key, labels] of this.#previous) if (!current.has(key)) samples.push({ labels, ms });
     this.#previous = current;
     const chunks = Map.groupBy(samples, (_, i) => Math.floor(i / PROM_WRITE_SERIES_MAX));
     return [...chunks.values()].map(encodeWriteRequest);

@@ -12,8 +12,8 @@ export interface WrittenSample {
   /** From `encodeLabels`, so that a series which is written again and again is encoded once. */
   readonly labels: Uint8Array;
   readonly ms: number;
-  /** `undefined` marks the series as stale. */
-  readonly value: number | undefined;
+  /** Without a value, the sample marks the series as stale. */
+  readonly value?: number;
 }
 
 /** The bits of the NaN with which Prometheus marks the end of a series. */

@@ -7,6 +7,7 @@
  */
 
 import { logStoreOf, rangeMsOf } from "#domain/languages/log-queries.ts";
+import { hash52 } from "#lib/hash.ts";
 import { type DurationNs, neg, toFloat } from "#lib/int64.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import type { Point } from "#model/point.ts";
@@ -28,7 +29,6 @@ import type {
 } from "../io-ports.ts";
 import { logRowCounts } from "../missed-periods/row-counts.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
-import { alignedAt, groupShiftMs } from "../prometheus/group-times.ts";
 import {
   LabelTemplates,
   type LabelTemplatesSpec,
@@ -138,10 +138,17 @@ export const queryProm = defineNode<Options>({
   },
 });
 
+/**
+ * As in Prometheus, a hash of its names gives a group its time within the interval, so that the
+ * queries of many groups do not wait for each other. All members compute the same time.
+ */
+export function groupShiftMs(group: readonly string[], every: DurationNs): number {
+  return 1000 * (hash52(JSON.stringify(group)) % (Math.floor(toFloat(every) / (1000 * MS)) || 1));
+}
+
 function withGroupShift(options: Options): Options {
   const { group, schedule } = options;
-  if (group === undefined || schedule.every < 1000 * MS || schedule.shiftMs !== undefined)
-    return options;
+  if (!group || schedule.every < 1000 * MS || schedule.shiftMs !== undefined) return options;
   return { ...options, schedule: { ...schedule, shiftMs: groupShiftMs(group, schedule.every) } };
 }
 
@@ -218,6 +225,19 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
   };
 }
 
+/** A tick comes `offset` after the time for which it evaluates the query. */
+export function alignedAt(
+  schedule: ScheduleSpec,
+  at: DurationNs | undefined,
+  offset: DurationNs,
+): ScheduleSpec {
+  if (at === undefined) return schedule;
+  const everyMs = toFloat(schedule.every) / MS;
+  if (!schedule.align || everyMs <= 0) throw new Error("'alignAt' needs 'every' and 'align'");
+  const shiftMs = Math.round((toFloat(at) + toFloat(offset)) / MS) % everyMs;
+  return { ...schedule, shiftMs: (shiftMs + everyMs) % everyMs };
+}
+
 function readSteps(
   period: DurationNs | undefined,
   step: DurationNs | undefined,
@@ -252,13 +272,9 @@ export function promRecordingPlan(
   return { ...planOf(options, queries, { open: past }), offset };
 }
 
-interface PlanParts {
-  /** With these, the plan also runs the queries in label and annotation templates. */
-  readonly texts?: LabelTemplates;
-  readonly open?: OpenPromQuery;
-  readonly recorder?: Recorder | undefined;
-}
+type PlanParts = { texts?: LabelTemplates; open?: OpenPromQuery; recorder?: Recorder | undefined };
 
+/** With `texts`, the plan also runs the queries in label and annotation templates. */
 function planOf(
   options: Options,
   queries: BatchSource,

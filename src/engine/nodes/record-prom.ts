@@ -1,36 +1,25 @@
 /** Schedules the recording rules of one group. `sources/recording/` evaluates and writes them. */
 
-import { MILLISECOND } from "#lib/duration.ts";
-import { makeSchedule, type ScheduleSpec } from "../batches/batch-schedule.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import { makeSchedule } from "../batches/batch-schedule.ts";
 import { QUERY_TRAITS } from "../batches/query-traits.ts";
-import { Calls } from "../calls.ts";
+import { Calls, timerMs } from "../calls.ts";
 import { defineNode, QUIET } from "../node.ts";
-import { alignedAt, groupShiftMs } from "../prometheus/group-times.ts";
-import { headerError, tenantErrorForTeam } from "../prometheus/query-source.ts";
-import {
-  metricNameError,
-  type RecordingGroup,
-  recordingGroupOf,
-  recordingRow,
-} from "../prometheus/recording-group.ts";
+import { querySourceOf, tenantErrorForTeam } from "../prometheus/query-source.ts";
+import { recordingRulesOf } from "../prometheus/recording-group.ts";
 import { evaluationRow } from "../prometheus/rule-report.ts";
 import { method, value } from "../properties.ts";
 import { TerminalNode } from "../receiver.ts";
+import { alignedAt, groupShiftMs } from "./query-prom.ts";
 
-interface Options {
-  readonly group: RecordingGroup;
-  readonly schedule: ScheduleSpec;
-}
-
-export const recordProm = defineNode<Options>({
+export const recordProm = defineNode({
   method: "recordProm",
   goType: "*pipeline.RecordPromNode",
   forTeams: (definition, team, grants) => {
-    const group = recordingGroupOf(definition);
-    const errors = group.rules.map(({ text }) =>
-      grants.promError({ cluster: group.cluster, text, records: true }, team),
-    );
-    return tenantErrorForTeam(group) ?? errors.find(Boolean);
+    const source = { ...querySourceOf(new Calls(definition.calls)), records: true };
+    const rules = recordingRulesOf(definition);
+    const errors = rules.map(({ text }) => grants.promError({ ...source, text }, team));
+    return tenantErrorForTeam(source) ?? errors.find(Boolean);
   },
   wants: "batch",
   provides: "none",
@@ -46,51 +35,54 @@ export const recordProm = defineNode<Options>({
     value("limit", "int", "Maximum number of series of each rule. A larger result is an error."),
     value("cluster", "string", "Name of the [[prometheus]] entry to use."),
     method("param", ["string", "string"], "Adds a parameter to each query."),
-    method(
-      "header",
-      ["string", "string"],
-      "Sets an HTTP header of each query. Tasks that belong to a team cannot use this property.",
-    ),
+    method("header", ["string", "string"], "Sets an HTTP header of each query. Not for teams."),
     method("group", ["string", "string"], "Rule group and file name to report in /api/v1/rules."),
     QUIET,
   ],
 
-  options(definition) {
-    const group = recordingGroupOf(definition);
-    const { every, offset, rules } = group;
-    if (every <= 0 || Number(every) % MILLISECOND !== 0)
-      throw new Error("recordProm needs 'every', in whole milliseconds");
-    if (rules.length === 0) throw new Error("recordProm needs at least one 'record'");
-    const error = [
-      ...rules.map(({ name }) => metricNameError(name)),
-      ...(group.headers ?? []).map(([name, content]) => headerError(name, content)),
-    ].find(Boolean);
-    if (error !== undefined) throw new Error(error);
-    const shiftMs = groupShiftMs([group.group, group.file], every);
-    const at = new Calls(definition.calls).duration("alignAt");
-    return { group, schedule: alignedAt({ every, cron: "", align: true, shiftMs }, at, offset) };
-  },
+  options: readOptions,
 
-  start({ group, schedule }, context) {
+  start(options, context) {
     const { clock, recorder } = context.services;
-    const { name: node } = context.definition;
+    const [{ id: task, team }, { name: node }] = [context.task, context.definition];
+    const stop = new AbortController();
+    context.onStop(() => stop.abort(new Error("the task was stopped")));
     context.onStart(() => {
       // Replays and backtests have no recorder, so they write nothing.
       if (recorder === undefined) return;
-      const running = recorder.open(
-        { ...group, node },
-        { ...context.task, setFailure: (error) => context.setFailure(error) },
-      );
-      context.onStop(() => running.close());
-      context.counts(running.counts);
-      context.ruleRows(() =>
-        running.evaluations().map((last, i) => evaluationRow(recordingRow(node, i), last)),
-      );
-      makeSchedule(schedule).start(
-        { clock, after: (ms, run) => context.after(ms, run) },
-        ({ ms }) => running.tick(ms),
-      );
+      const setFailure = (error: Error | undefined): void => context.setFailure(error);
+      const id = `${task}:${node}`;
+      const group = recorder.open({ ...options, id, task, team, setFailure, signal: stop.signal });
+      context.counts(group.counts);
+      context.ruleRows(() => {
+        const { tickMs: ms = 0, rules = [] } = group.last() ?? {};
+        return rules.map((one, i) =>
+          evaluationRow(`${node}#${i}`, { ...one, time: { ms, ns: 0 } }),
+        );
+      });
+      const timers = { clock, after: context.after.bind(context) };
+      makeSchedule(options.schedule).start(timers, ({ ms }) => void group.tick(ms));
     });
     return new TerminalNode();
   },
 });
+
+function readOptions(definition: NodeDefinition) {
+  const [calls, rules] = [new Calls(definition.calls), recordingRulesOf(definition)];
+  const [every = 0, offset = 0] = [calls.duration("every"), calls.duration("offset")];
+  if (every <= 0 || !Number.isInteger(timerMs(every)) || rules.length === 0)
+    throw new Error("recordProm needs a 'record', and 'every' in whole milliseconds");
+  // As in Prometheus 3, a name can be any text. Braces show that it was meant as the expression.
+  const wrong = rules.find(({ name }) => !/^[^{}]+$/.test(name));
+  if (wrong) throw new Error(`${JSON.stringify(wrong.name)} is not a valid metric name`);
+  const shiftMs = groupShiftMs(calls.strings("group") ?? [], every);
+  const aligned = { every, cron: "", align: true, shiftMs };
+  return {
+    ...querySourceOf(calls),
+    rules,
+    schedule: alignedAt(aligned, calls.duration("alignAt"), offset),
+    everyMs: timerMs(every),
+    offsetMs: Math.round(timerMs(offset)),
+    limit: calls.count("limit") ?? 0,
+  };
+}

@@ -4,6 +4,7 @@ import type { DurationNs } from "#lib/int64.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { argument, Calls } from "../calls.ts";
 import type { NamedText } from "./label-templates.ts";
+import { recordingRulesOf } from "./recording-group.ts";
 
 export interface ScriptRule {
   /** Name of the `queryProm` node; `alert` is the alert node's. */
@@ -48,6 +49,19 @@ export function rulesOfScript(nodes: readonly NodeDefinition[]): readonly Script
     };
   });
 }
+
+/** Describes the recording rules of a node. Their `alert` is empty. */
+export function recordedBy(node: NodeDefinition): readonly ScriptRule[] {
+  const calls = new Calls(node.calls);
+  return recordingRulesOf(node).map(({ name, text: query, labels }, i) => {
+    const [group = "", file = ""] = calls.strings("group") ?? [];
+    const [every = 0, limit = 0] = [calls.duration("every"), calls.count("limit")];
+    const queryNode = `${node.name}#${i}`;
+    return { ...NO_ALERT, queryNode, name, query, labels, group, file, every, limit };
+  });
+}
+
+const NO_ALERT = { alert: "", for: 0, keepFiringFor: 0, topic: "", annotations: [] };
 
 /**
  * Returns the names of the rule group and of its file, if a `queryProm` has these and an

@@ -8,7 +8,7 @@ import { sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { CLICKS_BACKOFF_MAX_MS, CLICKS_BACKOFF_MS } from "../limits.ts";
 import { type SectionReader, sectionElements } from "../options/section-reader.ts";
-import type { Click, ClickResult, ClickSource } from "./click-source.ts";
+import type { Click, ClickResult, ClickSource, Listening } from "./click-source.ts";
 import { slackClicks } from "./slack-clicks.ts";
 import { telegramClicks } from "./telegram-clicks.ts";
 
@@ -19,7 +19,7 @@ export interface ClickOrigin extends Pick<ClickSource, "accountOption" | "kind">
   readonly allowsAnyone: boolean;
 }
 
-export interface ClickListenersDeps {
+export interface ClickListenersDeps extends Pick<Listening, "command"> {
   readonly services: HandlerServices;
   /** Returns this member's position among those that can listen, or -1 if it is not one of them. */
   rank(): number;
@@ -90,7 +90,7 @@ export class ClickListeners {
   }
 
   async #listen(listener: Listener, source: ClickSource, section: SectionReader): Promise<void> {
-    const { services } = this.#deps;
+    const { command, services } = this.#deps;
     const { signal } = listener.abort;
     const origin = { ...source, allowsAnyone: section.flag("allow-anyone") };
     let failures = 0;
@@ -101,7 +101,7 @@ export class ClickListeners {
     while (!signal.aborted) {
       const startMs = services.clock.monoMs();
       try {
-        await source.listen({ services, section, signal, connected, click });
+        await source.listen({ services, section, signal, connected, click, command });
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;

@@ -36,6 +36,8 @@ export interface Listening {
   connected(): void;
   /** Never rejects. */
   click(click: Click): Promise<ClickResult>;
+  /** Gets the payload of a Slack slash command. */
+  readonly command?: ((payload: unknown, workspace: string) => void) | undefined;
 }
 
 export interface ClickSource {
@@ -53,7 +55,7 @@ export interface ClickSource {
 
 /** Makes one request, and returns its JSON. Rejects with an error that has no secrets. */
 export async function callApi(
-  { section, services, signal }: Listening,
+  { section, services, signal }: Pick<Listening, "section" | "services" | "signal">,
   contract: Contract,
   request: ServiceRequest,
   timeoutMs = FOLLOW_UP_TIMEOUT_MS,
@@ -69,13 +71,13 @@ export async function callApi(
   const outcome = await withTimeout(services.clock, timeoutMs, signal, (limited) =>
     sendHttp(services, whole, limited),
   );
-  if (outcome.kind !== "sent") throw new Error(outcome.error);
+  if (outcome.kind !== "sent") throw new Error(outcome.error, { cause: outcome });
   return result;
 }
 
 /** Sends a request in the background, with retries. */
 export function sendLater(
-  { section, services }: Listening,
+  { section, services }: Pick<Listening, "section" | "services">,
   contract: Contract,
   request: ServiceRequest,
 ): void {

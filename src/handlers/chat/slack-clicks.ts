@@ -29,8 +29,9 @@ export const slackClicks: ClickSource = {
     if (url === null) throw new Error("Slack has returned no WebSocket URL");
     if (isRestricted(services)) await allowedAddress(services, url.hostname);
     const interaction = (payload: unknown): void => void handle(listening, payload);
+    const command = (payload: unknown) => listening.command?.(payload, section.text("workspace"));
     const target = { url: url.href, tls: tlsSettings(section) };
-    await listenToSlack(target, { connected, interaction }, services.clock, signal);
+    await listenToSlack(target, { command, connected, interaction }, services.clock, signal);
   },
 };
 

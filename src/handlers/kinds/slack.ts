@@ -117,7 +117,11 @@ export const slack = defineService({
       { later: true },
     ),
     "socket-token": setting.text(
-      "App-level token for Socket Mode. It adds Acknowledge and Silence buttons that work inside Slack.",
+      "App-level token for Socket Mode. It adds Acknowledge and Silence buttons that work inside Slack, and the slash command.",
+      { secret: true, later: true },
+    ),
+    "user-token": setting.text(
+      "User token with which the user groups of rotas are updated. Default: `token`.",
       { secret: true, later: true },
     ),
     "allow-anyone": ALLOW_ANYONE,

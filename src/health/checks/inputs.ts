@@ -10,7 +10,7 @@ export const brokenInputs: HealthCheck = {
     {
       id: "input:NAME",
       fires:
-        "A subscription, listener or broker fails or [lags behind](data-sources.md#lag-and-outages).",
+        "A subscription, listener or broker fails or [lags behind](data-sources.md#lag-and-outages), or [recording rules](recording-rules.md#failures) cannot write their series.",
       advice: "check the sender and the log",
     },
   ],

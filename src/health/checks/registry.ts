@@ -23,12 +23,12 @@ import {
   missedRecipients,
   unconfiguredHandlers,
 } from "./receivers.ts";
-import { recordingWrites } from "./recording-writes.ts";
 import { rejectedAlerts, rejectedEmails, rejectedWrites } from "./rejected-writes.ts";
 import { rotas } from "./rotas.ts";
 import { lostInputs, silentInputs, unusableInputs } from "./rule-inputs.ts";
 import { silentMember } from "./silent-member.ts";
 import { skippedWork } from "./skipped-work.ts";
+import { slackGroups } from "./slack-groups.ts";
 import { sqlTimeZones, ungrantedLogStores } from "./source-exceptions.ts";
 import { degradedSources, downSources, downSubscriptions } from "./sources.ts";
 import { failingTasks } from "./tasks.ts";
@@ -78,7 +78,7 @@ export const HEALTH_CHECKS = {
   lostInputs,
   splitSenders,
   doubledSenders,
-  recordingWrites,
+  slackGroups,
 };
 
 export type HealthCheckName = keyof typeof HEALTH_CHECKS;

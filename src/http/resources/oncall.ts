@@ -131,7 +131,7 @@ async function gapsOf(
 }
 
 /** Completes a swap that was made or accepted. */
-async function resultOf(
+export async function resultOf(
   swap: Swap,
   services: Uses,
   keepsAlerts = false,
@@ -178,7 +178,7 @@ function rotaJson(
   };
 }
 
-function timesOf(body: SwapBody, nowMs: number): Partial<Span> {
+export function timesOf(body: SwapBody, nowMs: number): Partial<Span> {
   const from = body.from ? parseTimeValue("from", body.from) : undefined;
   const begun = from === undefined ? {} : { from };
   if (body.until && body.duration)

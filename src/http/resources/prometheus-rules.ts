@@ -9,21 +9,11 @@
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { INFO } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
-import type {
-  PrometheusAlert as Alert,
-  PrometheusRecordingRule,
-  PrometheusRule,
-  RuleGroup,
-} from "#api/prometheus.ts";
+import type { PrometheusAlert as Alert, RuleGroup } from "#api/prometheus.ts";
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
-import {
-  hasRecordingRules,
-  type RecordingGroup,
-  recordingGroupsOf,
-  recordingRow,
-} from "#engine/prometheus/recording-group.ts";
+import { hasRecordingRules } from "#engine/prometheus/recording-group.ts";
 import { type ActiveAlert, type Evaluation, WHOLE_TASK } from "#engine/prometheus/rule-report.ts";
-import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
+import { recordedBy, rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
@@ -48,9 +38,8 @@ export const prometheusRules = [
       const wanted = query[`${key}[]`] ?? [];
       return wanted.length === 0 || wanted.includes(value);
     };
-    const rules = (await rulesOf(services)).filter(
-      ({ isRecording }) => type !== (isRecording ? "alert" : "record"),
-    );
+    const all = await rulesOf(services);
+    const rules = all.filter(({ alert }) => type !== (alert === "" ? "alert" : "record"));
     const hasAlerts = !query.exclude_alerts;
     const groups = new Map<string, Rule[]>();
     for (const rule of rules) {
@@ -78,11 +67,7 @@ export const prometheusRules = [
 /** How many tasks' states are fetched concurrently. */
 const TASK_CONCURRENCY = 16;
 
-interface ListedRule extends ScriptRule {
-  readonly isRecording?: boolean;
-}
-
-interface Rule extends ListedRule {
+interface Rule extends ScriptRule {
   readonly evaluation: Evaluation | undefined;
   /** Why the query or a later step has failed, or "". */
   readonly error: string;
@@ -98,11 +83,7 @@ function groupOf(rules: readonly Rule[], hasAlerts: boolean): Sent<RuleGroup> {
   return {
     name: first?.group ?? "",
     file: first?.file ?? "",
-    // Recording rules come first, as in most files. The order between the two kinds is not stored.
-    rules: [
-      ...rules.filter((rule) => rule.isRecording).map(recordingRuleOf),
-      ...rules.filter((rule) => !rule.isRecording).map((rule) => ruleOf(rule, hasAlerts)),
-    ],
+    rules: rules.map((rule) => ruleOf(rule, hasAlerts)),
     interval: Number(first?.every ?? 0) / SECOND,
     limit: first?.limit ?? 0,
     evaluationTime: evaluations.reduce((sum, { seconds }) => sum + seconds, 0),
@@ -110,37 +91,27 @@ function groupOf(rules: readonly Rule[], hasAlerts: boolean): Sent<RuleGroup> {
   };
 }
 
-function ruleOf(rule: Rule, hasAlerts: boolean): Sent<PrometheusRule> {
-  const { name, query, labels, annotations, alerts } = rule;
-  const isFiring = alerts.some(({ state }) => state === "firing");
-  return {
-    state: isFiring ? "firing" : alerts.length > 0 ? "pending" : "inactive",
+function ruleOf(rule: Rule, hasAlerts: boolean): Sent<RuleGroup["rules"][number]> {
+  const { name, query, labels, annotations, alerts, evaluation, error } = rule;
+  const common = {
     name,
     query,
-    duration: Number(rule.for) / SECOND,
-    keepFiringFor: Number(rule.keepFiringFor) / SECOND,
     labels: Object.fromEntries(labels),
-    annotations: Object.fromEntries(annotations),
-    alerts: hasAlerts ? alerts : undefined,
-    ...healthOf(rule),
-    type: "alerting",
-  };
-}
-
-function recordingRuleOf(rule: Rule): Sent<PrometheusRecordingRule> {
-  const { name, query, labels } = rule;
-  return { name, query, labels: Object.fromEntries(labels), ...healthOf(rule), type: "recording" };
-}
-
-function healthOf({
-  evaluation,
-  error,
-}: Rule): Omit<Sent<PrometheusRecordingRule>, "name" | "query" | "labels" | "type"> {
-  return {
     health: error !== "" ? "err" : evaluation === undefined ? "unknown" : "ok",
     lastError: error || undefined,
     evaluationTime: evaluation?.seconds ?? 0,
     lastEvaluation: timeOf(evaluation),
+  } as const;
+  if (rule.alert === "") return { ...common, type: "recording" };
+  const isFiring = alerts.some(({ state }) => state === "firing");
+  return {
+    state: isFiring ? "firing" : alerts.length > 0 ? "pending" : "inactive",
+    ...common,
+    duration: Number(rule.for) / SECOND,
+    keepFiringFor: Number(rule.keepFiringFor) / SECOND,
+    annotations: Object.fromEntries(annotations),
+    alerts: hasAlerts ? alerts : undefined,
+    type: "alerting",
   };
 }
 
@@ -149,6 +120,8 @@ function timeOf(evaluation: Evaluation | undefined): string {
   return formatTime(ms, ns);
 }
 
+const hasRules = (task: StoredTask): boolean => usesPromql(task) || hasRecordingRules(task.script);
+
 /** Works in batches and yields in between, because there may be thousands of rules. */
 async function rulesOf(services: Uses): Promise<readonly Rule[]> {
   const { tasks, clock } = services;
@@ -156,9 +129,7 @@ async function rulesOf(services: Uses): Promise<readonly Rule[]> {
   const known = new Map<string, ParsedRules>();
   const rules: Rule[] = [];
   for (const all of tasks.slices({ pattern: "", offset: 0, limit: -1 })) {
-    const prometheusTasks = all.filter(
-      (task) => task.status === "enabled" && (usesPromql(task) || hasRecordingRules(task)),
-    );
+    const prometheusTasks = all.filter((task) => task.status === "enabled" && hasRules(task));
     for (let i = 0; i < prometheusTasks.length; i += TASK_CONCURRENCY) {
       const batch: Promise<readonly Rule[]>[] = [];
       for (const task of prometheusTasks.slice(i, i + TASK_CONCURRENCY)) {
@@ -178,7 +149,7 @@ async function rulesOf(services: Uses): Promise<readonly Rule[]> {
 interface ParsedRules {
   readonly modified: string;
   readonly script: string;
-  readonly rules: readonly ListedRule[];
+  readonly rules: readonly ScriptRule[];
 }
 
 /**
@@ -188,7 +159,7 @@ const parsedRulesCache = new WeakMap<HttpServices["tasks"], ReadonlyMap<string, 
 
 async function rulesIn(
   task: StoredTask,
-  rules: readonly ListedRule[],
+  rules: readonly ScriptRule[],
   services: Uses,
 ): Promise<readonly Rule[]> {
   if (rules.length === 0) return [];
@@ -200,11 +171,8 @@ async function rulesIn(
     name: rule.name || task.id,
     group: rule.group || task.id,
     evaluation: report.evaluations.get(rule.queryNode),
-    // The failure of a task is that of one of its recording rules, and leaves the others healthy.
-    error:
-      rule.isRecording && report.evaluations.has(rule.queryNode)
-        ? errorOf(rule.queryNode)
-        : errorOf(rule.queryNode) || errorOf(rule.alert) || taskError,
+    // The failure of a recording task is that of one rule, and leaves the others healthy.
+    error: errorOf(rule.queryNode) || (rule.alert ? errorOf(rule.alert) || taskError : task.error),
     alerts: (report.alerts.get(rule.alert) ?? []).map((alert) => alertOf(alert, rule)),
   }));
 }
@@ -218,34 +186,10 @@ function parseRules(
   if (known?.modified === modified && known.script === script) return known;
   try {
     const { nodes } = language.evaluate(script, language.parseVars(vars));
-    return {
-      modified,
-      script,
-      rules: [...recordingGroupsOf(nodes).flatMap(recordingRulesOf), ...rulesOfScript(nodes)],
-    };
+    return { modified, script, rules: [...nodes.flatMap(recordedBy), ...rulesOfScript(nodes)] };
   } catch {
     return { modified, script, rules: [] };
   }
-}
-
-function recordingRulesOf(recording: RecordingGroup): readonly ListedRule[] {
-  const { every, file, group, limit, node } = recording;
-  return recording.rules.map(({ name, text: query, labels }, i) => ({
-    isRecording: true,
-    name,
-    query,
-    labels,
-    every,
-    file,
-    group,
-    limit,
-    queryNode: recordingRow(node, i),
-    alert: node,
-    topic: "",
-    for: 0,
-    keepFiringFor: 0,
-    annotations: [],
-  }));
 }
 
 function alertOf({ tags, fields, level, since }: ActiveAlert, rule: ScriptRule): Alert {

@@ -8,12 +8,12 @@ import { metricNamesIn, promqlSyntaxError, unknownMetricHint } from "#domain/lan
 import { argument, Calls } from "#engine/calls.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
 import { mayChangeTenant, querySourceOf } from "#engine/prometheus/query-source.ts";
-import { hasRecordingRules, recordingGroupsOf } from "#engine/prometheus/recording-group.ts";
+import { hasRecordingRules, recordingRulesOf } from "#engine/prometheus/recording-group.ts";
 import { msOf } from "#engine/runtime/task-memory.ts";
 import { hasOptionalInput } from "#engine/status/rule-inputs.ts";
 import { RequestMemo } from "#lib/request-memo.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import type { TickEnvironment } from "#tick/environment.ts";
+import type { NodeDefinition, TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import type { ScriptWarning } from "#tick/lint/warnings.ts";
 import { parseVars, varValues } from "#tick/vars.ts";
@@ -56,26 +56,27 @@ export function promQueriesOf(environment: TickEnvironment, task: Script): reado
   return queries;
 }
 
-function readQueries(
-  environment: TickEnvironment,
-  { script, vars }: Script,
-): readonly ScriptQuery[] {
+function nodesOf(environment: TickEnvironment, task: Script): readonly NodeDefinition[] {
   try {
-    const given = { environment, vars: varValues(parseVars(vars)), isToRun: true };
-    return evaluateScript(script, given)
-      .nodes.filter(({ type }) => type.method === "queryProm")
-      .map(({ args, calls, position }) => ({
-        text: argument(args, 0, "string").value,
-        ...querySourceOf(new Calls(calls)),
-        line: position?.line ?? 1,
-        isRule: calls.some(({ name }) => name === "group"),
-        offsetMs: msOf(calls, "offset"),
-        labels: new Calls(calls).pairs("label"),
-        isOptional: hasOptionalInput(new Calls(calls)) || script.includes(".optionalInput()"),
-      }));
+    const given = { environment, vars: varValues(parseVars(task.vars)), isToRun: true };
+    return evaluateScript(task.script, given).nodes;
   } catch {
     return [];
   }
+}
+
+function readQueries(environment: TickEnvironment, task: Script): readonly ScriptQuery[] {
+  return nodesOf(environment, task)
+    .filter(({ type }) => type.method === "queryProm")
+    .map(({ args, calls, position }) => ({
+      text: argument(args, 0, "string").value,
+      ...querySourceOf(new Calls(calls)),
+      line: position?.line ?? 1,
+      isRule: calls.some(({ name }) => name === "group"),
+      offsetMs: msOf(calls, "offset"),
+      labels: new Calls(calls).pairs("label"),
+      isOptional: hasOptionalInput(new Calls(calls)) || task.script.includes(".optionalInput()"),
+    }));
 }
 
 const syntaxErrors = new RequestMemo<Promise<string | undefined>>();
@@ -100,27 +101,13 @@ export async function queryError(
     const error = await validate(query, database).catch(() => undefined);
     if (error !== undefined) return `invalid query: ${error}`;
   }
-  for (const { name, ...query } of recordingQueriesOf(environment, task)) {
-    const error = await validate(query, database).catch(() => undefined);
-    if (error !== undefined) return `invalid query in the recording rule ${name}: ${error}`;
-  }
+  for (const node of hasRecordingRules(task.script) ? nodesOf(environment, task) : [])
+    for (const { name, text } of recordingRulesOf(node)) {
+      const query = { ...querySourceOf(new Calls(node.calls)), text };
+      const error = await validate(query, database).catch(() => undefined);
+      if (error !== undefined) return `invalid query in the recording rule ${name}: ${error}`;
+    }
   return undefined;
-}
-
-function recordingQueriesOf(
-  environment: TickEnvironment,
-  task: Script,
-): readonly (PromSpec & { readonly name: string })[] {
-  if (!hasRecordingRules(task)) return [];
-  try {
-    const given = { environment, vars: varValues(parseVars(task.vars)), isToRun: true };
-    return recordingGroupsOf(evaluateScript(task.script, given).nodes).flatMap(
-      ({ cluster, headers = [], params = [], rules }) =>
-        rules.map(({ name, text }) => ({ name, text, cluster, headers, params })),
-    );
-  } catch {
-    return [];
-  }
 }
 
 export async function queryHints(

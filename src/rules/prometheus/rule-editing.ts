@@ -109,7 +109,7 @@ export function updateRuleFile<T extends RuleUpdate>(
   context: RuleContext,
 ): UpdatedFile<T> {
   const { alerting = [], recording = [] } = Object.groupBy(updates, ({ before, script }) =>
-    hasRecordingRules({ script: script ?? before ?? "" }) ? "recording" : "alerting",
+    hasRecordingRules(script ?? before ?? "") ? "recording" : "alerting",
   );
   let { text, written } = updateAlertingRules(file, alerting, context);
   for (const update of recording) {

@@ -44,11 +44,12 @@ export interface AlertingRule extends VmalertSettings {
 }
 
 export type RecordingRule = Omit<AlertingRule, "for" | "keepFiringFor" | "annotations">;
+/** The recording rules of one group. */
+export type RecordingGroup = [RecordingRule, ...RecordingRule[]];
 
 export interface RuleFile {
   readonly rules: readonly AlertingRule[];
-  /** The recording rules of each group that has any. */
-  readonly recorded: readonly (readonly [RecordingRule, ...RecordingRule[]])[];
+  readonly recorded: readonly RecordingGroup[];
   /** Notes about ignored parts of the file, with their positions. */
   readonly notes: readonly string[];
 }
@@ -94,7 +95,7 @@ class RuleFileParser {
   readonly errors: LineError[] = [];
   readonly #path: string;
   readonly #rules: AlertingRule[] = [];
-  readonly #recorded = new Map<GroupSettings, [RecordingRule, ...RecordingRule[]]>();
+  readonly #recorded = new Map<GroupSettings, RecordingRule[]>();
   readonly #notes: string[] = [];
 
   constructor(path: string) {
@@ -106,19 +107,14 @@ class RuleFileParser {
       for (const tree of parseYamlTrees(text)) this.#try(() => this.#document(tree));
     });
     // Nothing marks Loki's files, and some of their queries are also valid PromQL.
-    const isLogQl = ({ expr, store }: AlertingRule | RecordingRule): boolean =>
-      !store && logStoreOf(expr) === "loki";
+    const isLogQl = ({ expr, store }: RecordingRule) => !store && logStoreOf(expr) === "loki";
     const isLoki = this.#rules.some(isLogQl);
-    const inLoki = <T extends GroupSettings>(rule: T): T => ({
-      ...rule,
-      store: rule.store ?? "loki",
-    });
-    const recorded = [...this.#recorded.values()].map(([first, ...rest]) =>
-      isLoki || [first, ...rest].some(isLogQl)
-        ? ([inLoki(first), ...rest] as const)
-        : ([first, ...rest] as const),
-    );
-    return { rules: isLoki ? this.#rules.map(inLoki) : this.#rules, recorded, notes: this.#notes };
+    const withStores = <T extends RecordingRule>(all: T[]): T[] =>
+      isLoki || all.some(isLogQl)
+        ? all.map((one) => ({ ...one, store: one.store ?? "loki" }))
+        : all;
+    const recorded = [...this.#recorded.values()].map(withStores) as RecordingGroup[];
+    return { rules: withStores(this.#rules), recorded, notes: this.#notes };
   }
 
   /** Unwraps Kubernetes objects and their lists. */
@@ -201,10 +197,7 @@ class RuleFileParser {
     if (expr.trim() === "") throw new LineError(line, `${name} needs an expr`);
     const labels = new Map([...shared, ...this.#texts(rule, "labels", record === "")]);
     if (record !== "") {
-      const recording = { ...settings, name, line, expr, labels };
-      const earlier = this.#recorded.get(settings);
-      if (earlier === undefined) this.#recorded.set(settings, [recording]);
-      else earlier.push(recording);
+      this.#recorded.getOrInsert(settings, []).push({ ...settings, name, line, expr, labels });
       return;
     }
     this.#rules.push({

@@ -11,7 +11,7 @@ import type { TextFile } from "#definitions/kind.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatFirst } from "#lib/formats/readable.ts";
 import { ID_LENGTH_MAX } from "#tasks/limits.ts";
-import { scriptOfRecordings, skipReason } from "./recording-script.ts";
+import { scriptOfGroup, skipReason } from "./recording-script.ts";
 import { type RuleFile, readRuleFile } from "./rule-file.ts";
 import { labelsOf, lacksLogDelay, scriptOfRule } from "./rule-script.ts";
 import { DEFAULT_RULE_SETTINGS } from "./rule-settings.ts";
@@ -54,7 +54,7 @@ export function ruleTasksOf(
   const byReason = Map.groupBy(recorded, (group) => skipReason(group, settings));
   const recordings = (byReason.get(undefined) ?? []).map((group) => ({
     id: idOf(group[0].group, "recording-rules"),
-    script: scriptOfRecordings(group, stem, settings),
+    script: scriptOfGroup(group, stem, settings),
   }));
   const skipped = [...byReason].flatMap(([reason, groups]) => {
     const names = groups.flat().map(({ name }) => name);

@@ -1,25 +1,20 @@
-/** Evaluates the recording rules of one group in order, at one timestamp, and queues their samples. */
+/**
+ * Evaluates the recording rules of one group in order, at one timestamp, and queues their samples.
+ * It outlives an edit of its task, so that it knows which series have ended.
+ */
 
 import { PROM_WRITE_SERIES_MAX } from "#clients/prometheus/limits.ts";
-import { timerMs } from "#engine/calls.ts";
-import { type OpenPromQuery, SourceError } from "#engine/io-ports.ts";
-import type {
-  RecordingGroup,
-  RecordingRule,
-  RecordingTask,
-} from "#engine/prometheus/recording-group.ts";
-import type { Evaluation } from "#engine/prometheus/rule-report.ts";
-import { type Clock, within } from "#lib/clock.ts";
+import { type OpenPromQuery, type ResultSeries, SourceError } from "#engine/io-ports.ts";
+import type { RecordingRule, RunningGroup } from "#engine/prometheus/recording-group.ts";
+import { within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { RECORDING_TAKEOVER_MS } from "../limits.ts";
 import type { PrometheusQueries } from "../prometheus-queries.ts";
-import type { GroupStatuses, RuleStatus } from "./group-statuses.ts";
-import { type KnownSeries, mayRead, RuleResult, staleMarkers, wordsOf } from "./rule-series.ts";
-import type { WriteQueue } from "./write-queue.ts";
+import type { GroupResult, GroupStatuses, GroupStatusesDeps } from "./group-statuses.ts";
+import * as series from "./rule-series.ts";
+import { WriteQueue, type WriteQueueDeps } from "./write-queue.ts";
 
-export interface GroupRunDeps {
-  readonly clock: Clock;
-  readonly prometheus: Pick<PrometheusQueries, "open" | "recordingEntry">;
+export interface GroupRunDeps extends GroupStatusesDeps, Omit<WriteQueueDeps, "send"> {
+  readonly prometheus: Pick<PrometheusQueries, "open" | "recordingEntry" | "remoteWrite">;
   readonly statuses: GroupStatuses;
   /** True if the source has a health alert of its own, or is about to get one. */
   isSuspect(source: string): boolean;
@@ -27,210 +22,163 @@ export interface GroupRunDeps {
 
 interface RuleState extends RecordingRule {
   query?: OpenPromQuery;
-  series: KnownSeries;
+  series: series.RuleSeries;
 }
 
-/** What the next version of an edited group continues with. */
-export interface GroupMemory {
-  readonly id: string;
-  readonly queue: WriteQueue;
-  /** Includes the rules that were removed, until their series are marked as stale. */
-  rules: RuleState[];
-  /** The last tick that this member has evaluated, unless another member has written since. */
-  lastMs: number | undefined;
-  /** The name of the `[[prometheus]]` entry that gets the samples. */
-  entry: string;
-  writeProblem: string;
-}
+type Tick = { readonly group: RunningGroup; readonly tickMs: number };
 
-const NO_SERIES: KnownSeries = new Map();
-const PARTIAL = "the result is partial";
+/** A member that takes over evaluates the ticks of this period, or at least the last one. */
+const TAKEOVER_MS = 30_000;
+
+/** The shared status does not have the failures of the current evaluation yet. */
+function causesIn(earlier: GroupResult["rules"], query: string): readonly string[] {
+  return earlier.flatMap(({ causes, name }) => (causes[0] && query.includes(name) ? causes : []));
+}
 
 export class GroupRun {
+  readonly queue: WriteQueue;
+  /** The name of the `[[prometheus]]` entry that gets the samples. */
+  entry = "";
+  writeProblem = "";
+  /** Absent while another member writes. */
+  last: GroupResult | undefined;
   readonly #deps: GroupRunDeps;
-  readonly #group: RecordingGroup;
-  readonly #task: RecordingTask;
-  readonly #memory: GroupMemory;
-  readonly #rules: RuleState[];
-  readonly #times: { readonly everyMs: number; readonly offsetMs: number };
-  readonly #stop = new AbortController();
-  #last: { readonly tickMs: number; readonly rules: readonly RuleStatus[] } | undefined;
-  #pendingMs: number | undefined;
+  /** The group's rules, and then the removed ones, until their series are marked as stale. */
+  #rules: RuleState[] = [];
+  #pending: Tick | undefined;
   #isBusy = false;
 
-  constructor(deps: GroupRunDeps, group: RecordingGroup, task: RecordingTask, memory: GroupMemory) {
+  constructor(deps: GroupRunDeps) {
     this.#deps = deps;
-    this.#group = group;
-    this.#task = task;
-    this.#memory = memory;
-    this.#times = { everyMs: timerMs(group.every), offsetMs: Math.round(timerMs(group.offset)) };
-    // As in Prometheus, a rule continues the one with the same name and labels.
-    const keyOf = ({ name, labels }: RecordingRule): string => JSON.stringify([name, labels]);
-    const former = Map.groupBy(memory.rules, keyOf);
-    this.#rules = group.rules.map((rule) => ({
-      ...rule,
-      series: former.get(keyOf(rule))?.shift()?.series ?? NO_SERIES,
-    }));
-    memory.rules = [...this.#rules, ...[...former.values()].flat()];
+    const send: WriteQueueDeps["send"] = (body) =>
+      deps.prometheus.remoteWrite(this.entry, body, deps.signal);
+    this.queue = new WriteQueue({ ...deps, send });
   }
 
-  /** Of the ticks that come during an evaluation, only the last is evaluated. */
-  write(tickMs: number): void {
-    if (this.#pendingMs !== undefined) this.#memory.queue.counts.ticks_skipped++;
-    this.#pendingMs = tickMs;
-    if (!this.#isBusy) void this.#work();
+  /** As in Prometheus, a rule continues the one with the same name and labels. */
+  define(rules: readonly RecordingRule[]): void {
+    const keyOf = ({ name, labels }: RecordingRule): string => JSON.stringify([name, labels]);
+    const former = Map.groupBy(this.#rules, keyOf);
+    const seriesOf = (rule: RecordingRule) => former.get(keyOf(rule))?.shift()?.series ?? new Map();
+    this.#rules = rules.map((rule) => ({ ...rule, series: seriesOf(rule) }));
+    this.#rules.push(...[...former.values()].flat());
+  }
+
+  /** Of the ticks that come during an evaluation, only the last is evaluated. Never rejects. */
+  async write(group: RunningGroup, tickMs: number): Promise<void> {
+    if (this.#pending !== undefined) this.queue.counts.ticks_skipped++;
+    this.#pending = { group, tickMs };
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    while (this.#pending !== undefined) {
+      const next: Tick = this.#pending;
+      this.#pending = undefined;
+      await this.#tick(next.group, next.tickMs);
+    }
+    this.#isBusy = false;
   }
 
   /** Called at each tick at which another member writes. */
-  follow(): void {
+  follow(group: RunningGroup): void {
     if (this.#isBusy) return;
-    for (const rule of this.#memory.rules) rule.series = NO_SERIES;
-    this.#memory.lastMs = undefined;
-    this.#memory.writeProblem = "";
-    this.#last = undefined;
-    this.#task.setFailure(undefined);
+    for (const rule of this.#rules) rule.series = new Map();
+    [this.last, this.writeProblem] = [undefined, ""];
+    group.setFailure(undefined);
   }
 
-  evaluations(): readonly Evaluation[] {
-    const { tickMs = 0, rules = [] } = this.#last ?? this.#deps.statuses.get(this.#memory.id) ?? {};
-    return rules.map(({ seconds, error }) => ({ time: { ms: tickMs, ns: 0 }, seconds, error }));
-  }
-
-  stop(): void {
-    this.#stop.abort(new Error("the task was stopped"));
-  }
-
-  async #work(): Promise<void> {
-    const { prometheus, statuses } = this.#deps;
-    const [memory, { cluster, rules }] = [this.#memory, this.#group];
-    this.#isBusy = true;
-    for (let tickMs = this.#pendingMs; tickMs !== undefined; tickMs = this.#pendingMs) {
-      this.#pendingMs = undefined;
-      try {
-        memory.entry = prometheus.recordingEntry({ cluster, text: rules[0]?.text ?? "" });
-        memory.queue.presentMs = tickMs - this.#times.offsetMs;
-        for (let ms = this.#firstTick(tickMs); ms <= tickMs; ms += this.#times.everyMs)
-          await this.#evaluate(ms, ms === tickMs);
-      } catch (error) {
-        if (this.#stop.signal.aborted) return;
-        // Without `record-rules`, Prometheus may be recording these metrics again.
-        statuses.forget(memory.id);
-        const failed = { seconds: 0, error: errorMessage(error), causes: [] };
-        this.#last = { tickMs, rules: rules.map(({ name }) => ({ name, ...failed })) };
-        memory.writeProblem = "";
-        this.#task.setFailure(new Error(failed.error));
-      }
-    }
-    this.#isBusy = false;
+  markAllStale(ms: number): void {
+    this.queue.presentMs = ms;
+    for (const rule of this.#rules) this.queue.add(series.staleMarkers(rule.series, [], ms));
+    this.queue.flush();
   }
 
   /**
    * A member that takes over also evaluates the ticks that its predecessor may have missed, and one
    * before those, which shows the series that need staleness markers.
    */
-  #firstTick(tickMs: number): number {
-    const { everyMs } = this.#times;
-    const { id, lastMs } = this.#memory;
-    if (lastMs !== undefined) return tickMs;
-    const unknownMs = tickMs - (this.#deps.statuses.get(id)?.tickMs ?? tickMs);
-    const backMs = Math.min(unknownMs, everyMs + Math.max(everyMs, RECORDING_TAKEOVER_MS));
-    return tickMs - Math.max(0, Math.floor(backMs / everyMs)) * everyMs;
+  async #tick(group: RunningGroup, tickMs: number): Promise<void> {
+    const { everyMs, id, offsetMs, task } = group;
+    const knownMs = this.last ? tickMs : (this.#deps.table.get(id)?.tickMs ?? tickMs);
+    const backMs = Math.min(tickMs - knownMs, everyMs + Math.max(everyMs, TAKEOVER_MS));
+    this.queue.presentMs = tickMs - offsetMs;
+    for (let back = Math.floor(backMs / everyMs); back > 0; back--)
+      await this.#evaluate(group, tickMs - offsetMs - back * everyMs);
+    const { failure, rules } = await this.#evaluate(group, tickMs - offsetMs);
+    if (group.signal.aborted) return;
+    group.setFailure(failure);
+    this.writeProblem = this.queue.takeProblem();
+    const error = this.writeProblem && `remote write failed: ${this.writeProblem}`;
+    const all = rules.map((one) =>
+      error && !one.error ? { ...one, error, causes: [one.name] } : one,
+    );
+    this.last = { id, task, tickMs, rules: all };
+    this.#deps.statuses.report(this.last, everyMs, tickMs - offsetMs);
   }
 
-  async #evaluate(tickMs: number, isPresent: boolean): Promise<void> {
-    const { clock, statuses } = this.#deps;
-    const memory = this.#memory;
-    const { queue } = memory;
-    const ms = tickMs - this.#times.offsetMs;
-    let isBehind = queue.isBusy;
-    let unsent = { names: new Set<string>(), samples: 0 };
+  async #evaluate(group: RunningGroup, ms: number) {
+    const { clock, isSuspect, prometheus, statuses } = this.#deps;
+    const [{ queue }, own] = [this, this.#rules];
+    const unsent: RuleState[] = [];
+    let isBehind = queue.sending !== undefined;
     const flush = async (): Promise<void> => {
-      const sent = queue.flush();
-      unsent = { names: new Set(), samples: 0 };
+      unsent.length = 0;
+      queue.flush();
       // A store that is down must not keep the rules from being evaluated.
-      if (!isBehind) await within(clock, this.#times.everyMs, sent);
-      isBehind = queue.isBusy;
-      this.#stop.signal.throwIfAborted();
+      if (!isBehind && queue.sending) await within(clock, group.everyMs, queue.sending);
+      isBehind = queue.sending !== undefined;
     };
-    const written = new Map<string, KnownSeries[]>();
-    const failing = new Map<string, readonly string[]>();
-    const rules: RuleStatus[] = [];
+    const written = new Map<string, series.RuleSeries[]>();
+    const rules: GroupResult["rules"][number][] = [];
     let failure: Error | undefined;
-    for (const rule of this.#rules) {
+    for (const rule of own.slice(0, group.rules.length)) {
       const { name, text } = rule;
-      const isNeeded = unsent.names.values().some((metric) => mayRead(text, metric));
-      if (isNeeded || unsent.samples >= PROM_WRITE_SERIES_MAX) await flush();
+      const isFull = unsent.reduce((sum, one) => sum + one.series.size, 0) >= PROM_WRITE_SERIES_MAX;
+      if (isFull || unsent.some((one) => series.mayRead(text, one.name))) await flush();
       const sinceMs = clock.monoMs();
-      const inherited = [
-        ...statuses.causesFor(text),
-        ...(failing.size > 0 ? wordsOf(text).flatMap((word) => failing.get(word) ?? []) : []),
-      ].filter((cause) => cause !== name);
-      let [error, isWhole] = ["", false];
+      let error = "";
+      // A rule that may not run holds no alerts, because Prometheus may be recording it again.
+      let causes: readonly string[] = [];
       try {
-        isWhole = await this.#record(rule, ms, written.getOrInsert(name, []));
+        this.entry = prometheus.recordingEntry({ ...group, text: own[0]?.text ?? "" }, group.team);
+        causes = [name];
+        if (await this.#record(group, rule, ms, written.getOrInsert(name, []))) {
+          const inherited = new Set([...statuses.causesFor(text), ...causesIn(rules, text)]);
+          causes = [...inherited].filter((cause) => cause !== name);
+        }
       } catch (cause) {
-        this.#stop.signal.throwIfAborted();
         error = errorMessage(cause);
-        if (!(cause instanceof SourceError && this.#deps.isSuspect(cause.source.id)))
+        if (!(cause instanceof SourceError && isSuspect(cause.source.id)))
           failure ??= new Error(`recording rule ${name}: ${error}`);
       }
-      unsent.names.add(name);
-      unsent.samples += rule.series.size;
-      const causes = isWhole ? [...new Set(inherited)].sort() : [name];
-      if (causes.length > 0) failing.set(name, causes);
+      if (group.signal.aborted) return { failure, rules };
+      unsent.push(rule);
       rules.push({ name, seconds: (clock.monoMs() - sinceMs) / 1000, error, causes });
     }
-    for (const { name, series } of memory.rules.splice(this.#rules.length))
-      queue.add(staleMarkers(series, written.get(name) ?? [], ms));
+    for (const removed of own.splice(group.rules.length))
+      queue.add(series.staleMarkers(removed.series, written.get(removed.name) ?? [], ms));
     await flush();
-    memory.lastMs = tickMs;
-    const problem = queue.takeProblem();
-    if (isPresent) this.#report(tickMs, rules, problem, failure);
+    return { failure, rules };
   }
 
   /** Queues the samples of a rule. Returns false if its source may have lacked series. */
-  async #record(rule: RuleState, ms: number, sameName: KnownSeries[]): Promise<boolean> {
-    const { cluster, every, headers = [], limit, params = [] } = this.#group;
-    const { entry, queue } = this.#memory;
-    const { text } = rule;
-    const { team } = this.#task;
-    // Both the default entry and the grants can change while the task runs.
-    if (this.#deps.prometheus.recordingEntry({ cluster, text }, team) !== entry)
-      throw new Error("all recording rules of a group must query the same server");
-    const schedule = { every, cron: "", align: true };
-    rule.query ??= this.#deps.prometheus.open({ cluster, headers, params, schedule, team, text });
-    const result = new RuleResult(rule, rule.series, limit);
-    const status = await rule.query.run(
-      { time: { ms, ns: 0 } },
-      async (series) => result.add(series),
-      this.#stop.signal,
-    );
-    this.#stop.signal.throwIfAborted();
-    if (result.error !== "") throw new Error(result.error);
-    const samples = result.samplesAt(ms, sameName);
-    sameName.push(result.series);
-    const isWhole = status?.isWhole === true && status.isWarmingUp !== true;
-    queue.add(isWhole ? samples.concat(staleMarkers(rule.series, sameName, ms)) : samples);
-    rule.series = isWhole ? result.series : new Map([...rule.series, ...result.series]);
-    if (status?.isWhole === false) throw new Error(`${PARTIAL}: ${status.remarks.join("; ")}`);
+  async #record(group: RunningGroup, rule: RuleState, ms: number, sameName: series.RuleSeries[]) {
+    const { limit, signal } = group;
+    rule.query ??= this.#deps.prometheus.open({ ...group, text: rule.text });
+    const result: ResultSeries[] = [];
+    let count = 0;
+    const take = async (one: ResultSeries): Promise<void> => {
+      if (++count <= limit || limit <= 0) result.push(one);
+    };
+    const status = await rule.query.run({ time: { ms, ns: 0 } }, take, signal);
+    if (count > result.length) throw new Error(`exceeded limit of ${limit} with ${count} series`);
+    if (status?.isWhole === false) throw new Error(`partial result: ${status.remarks.join("; ")}`);
+    const current = series.recordedSeries(rule, result, ms);
+    // The store would reject what an earlier rule has written.
+    const samples = series.samplesOnlyIn(current, sameName);
+    sameName.push(current);
+    const isWhole = status?.isWarmingUp !== true;
+    this.queue.add(samples.concat(isWhole ? series.staleMarkers(rule.series, sameName, ms) : []));
+    rule.series = isWhole ? current : new Map([...rule.series, ...current]);
     return isWhole;
-  }
-
-  #report(
-    tickMs: number,
-    evaluated: readonly RuleStatus[],
-    writeProblem: string,
-    failure: Error | undefined,
-  ): void {
-    const rules = evaluated.map((rule) =>
-      writeProblem === "" || rule.error !== ""
-        ? rule
-        : { ...rule, error: `remote write failed: ${writeProblem}`, causes: [rule.name] },
-    );
-    this.#last = { tickMs, rules };
-    this.#memory.writeProblem = writeProblem;
-    this.#task.setFailure(failure);
-    const status = { id: this.#memory.id, task: this.#task.id, tickMs, rules };
-    this.#deps.statuses.report(status, this.#times);
   }
 }

@@ -9,17 +9,6 @@ import { listOf, Text } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { RECORDING_STATUS_MS } from "../limits.ts";
-import { wordsOf } from "./rule-series.ts";
-
-const RuleStatus = Type.Object({
-  name: Text,
-  seconds: Type.Number(),
-  error: Text,
-  /** The failing metrics because of which the rule may lack series: its own, or those it reads. */
-  causes: listOf(Text),
-});
-export type RuleStatus = Static<typeof RuleStatus>;
 
 const GroupStatus = Type.Object({
   id: Text,
@@ -29,9 +18,13 @@ const GroupStatus = Type.Object({
   dueMs: Type.Number(),
   /** Queries for earlier times may miss series, because of the last failure. */
   wholeFromMs: Type.Number(),
-  rules: listOf(RuleStatus),
+  /** `causes` are the failing metrics because of which a rule may lack series. */
+  rules: listOf(
+    Type.Object({ name: Text, seconds: Type.Number(), error: Text, causes: listOf(Text) }),
+  ),
 });
 export type GroupStatus = Static<typeof GroupStatus>;
+export type GroupResult = Omit<GroupStatus, "dueMs" | "wholeFromMs">;
 
 export const groupStatuses = sharedRecord({
   name: "recording-group",
@@ -53,12 +46,16 @@ interface Gap {
   readonly causes: Set<string>;
 }
 
+/** How often an unchanged status is saved. It is well under Prometheus' five-minute lookback. */
+const REFRESH_MS = 60_000;
 const CACHE_MS = 1000;
+/** Matches every word of a query that can be a metric name. */
+const WORD = /[^\s(){}[\],"'`=!~<>+*/%^@-]+/g;
 
 export class GroupStatuses {
   readonly #deps: GroupStatusesDeps;
   /** By metric name. */
-  #gaps = new Map<string, Gap>();
+  readonly #gaps = new Map<string, Gap>();
   #cachedUntilMs = 0;
 
   constructor(deps: GroupStatusesDeps) {
@@ -68,72 +65,54 @@ export class GroupStatuses {
     });
   }
 
-  get(id: string): GroupStatus | undefined {
-    return this.#deps.table.get(id);
-  }
-
   /** See `Recorder`. */
   mayLackSeries(query: string, ms: number): boolean {
-    const gaps = this.#currentGaps();
-    return gaps.size > 0 && wordsOf(query).some((word) => ms < (gaps.get(word)?.untilMs ?? 0));
+    return this.#gapsOf(query).some(({ untilMs }) => ms < untilMs);
   }
 
   /** The metrics that are failing now, and that the query reads directly or through other rules. */
   causesFor(query: string): readonly string[] {
-    const gaps = this.#currentGaps();
-    if (gaps.size === 0) return [];
-    const causes = wordsOf(query).flatMap((word) => [...(gaps.get(word)?.causes ?? [])]);
-    return causes.filter((name) => gaps.get(name)?.causes.has(name));
+    const causes = new Set(this.#gapsOf(query).flatMap((gap) => [...gap.causes]));
+    return [...causes].filter((name) => this.#gaps.get(name)?.causes.has(name));
   }
 
-  /** Saves the status if it has changed, and otherwise about once a minute. */
-  report(
-    status: Pick<GroupStatus, "id" | "task" | "tickMs" | "rules">,
-    { everyMs, offsetMs }: { readonly everyMs: number; readonly offsetMs: number },
-  ): void {
-    const nowMs = this.#deps.clock.now().ms;
-    const before = this.get(status.id);
-    const stateOf = ({ rules }: Pick<GroupStatus, "rules">) =>
-      rules.map(({ name, error, causes }) => [name, error, causes]);
-    const isSame = before !== undefined && Bun.deepEquals(stateOf(before), stateOf(status));
-    if (isSame && Math.abs(status.tickMs - before.tickMs) + everyMs <= RECORDING_STATUS_MS) return;
+  report(result: GroupResult, everyMs: number, sampleMs: number): void {
+    const { clock, log, table } = this.#deps;
+    const [nowMs, before] = [clock.now().ms, table.get(result.id)];
+    const stateOf = ({ rules }: GroupResult) => rules.map((rule) => ({ ...rule, seconds: 0 }));
+    const isFresh = before && Math.abs(result.tickMs - before.tickMs) + everyMs <= REFRESH_MS;
+    if (isFresh && Bun.deepEquals(stateOf(before), stateOf(result))) return;
     const hasRecovered = before?.rules.some(
-      ({ causes }, i) => (causes.length > 0 || nowMs > before.dueMs) && !status.rules[i]?.causes[0],
+      ({ causes }, i) => (causes[0] || nowMs > before.dueMs) && !result.rules[i]?.causes[0],
     );
     // An alerting rule may lag by one interval, and a rate needs two samples.
-    const soonMs = status.tickMs - offsetMs + 2 * everyMs;
+    const soonMs = sampleMs + 2 * everyMs;
     const wholeFromMs = hasRecovered ? soonMs : Math.min(soonMs, before?.wholeFromMs ?? 0);
-    const dueMs = nowMs + Math.max(everyMs, RECORDING_STATUS_MS) + RECORDING_STATUS_MS;
-    this.#logFailure(this.#deps.table.put({ ...status, dueMs, wholeFromMs }));
+    const dueMs = nowMs + Math.max(everyMs, REFRESH_MS) + REFRESH_MS;
+    table
+      .put({ ...result, dueMs, wholeFromMs })
+      .catch((err: unknown) => log.warn("failed to save the status of recording rules", { err }));
   }
 
-  forget(id: string): void {
-    if (this.get(id) !== undefined) this.#logFailure(this.#deps.table.delete(id));
+  #gapsOf(query: string): readonly Gap[] {
+    if (this.#deps.clock.monoMs() >= this.#cachedUntilMs) this.#findGaps();
+    if (this.#gaps.size === 0) return [];
+    return (query.match(WORD) ?? []).flatMap((word) => this.#gaps.get(word) ?? []);
   }
 
-  #logFailure(saved: Promise<unknown>): void {
-    saved.catch((err: unknown) =>
-      this.#deps.log.warn("failed to save the status of recording rules", { err }),
-    );
-  }
-
-  #currentGaps(): ReadonlyMap<string, Gap> {
+  #findGaps(): void {
     const { clock, isRecording, table } = this.#deps;
-    if (table.size > 0 && clock.monoMs() < this.#cachedUntilMs) return this.#gaps;
     this.#cachedUntilMs = clock.monoMs() + CACHE_MS;
-    this.#gaps = new Map();
-    const nowMs = clock.now().ms;
+    this.#gaps.clear();
     for (const { task, dueMs, wholeFromMs, rules } of table.list()) {
-      const isLate = nowMs > dueMs;
-      const isRecent = nowMs < wholeFromMs + DAY_MS;
-      const affected = rules.filter(({ causes }) => isLate || isRecent || causes.length > 0);
-      if (affected.length === 0 || !isRecording(task)) continue;
-      for (const { name, causes } of affected) {
+      const isLate = clock.now().ms > dueMs;
+      const isRecent = clock.now().ms < wholeFromMs + DAY_MS;
+      const affected = rules.filter(({ causes }) => isLate || isRecent || causes[0]);
+      for (const { name, causes } of affected[0] && isRecording(task) ? affected : []) {
         const gap = this.#gaps.getOrInsert(name, { untilMs: 0, causes: new Set() });
         for (const cause of isLate ? [name] : causes) gap.causes.add(cause);
         gap.untilMs = Math.max(gap.untilMs, gap.causes.size > 0 ? Infinity : wholeFromMs);
       }
     }
-    return this.#gaps;
   }
 }

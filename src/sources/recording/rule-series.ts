@@ -5,84 +5,47 @@ import type { ResultSeries } from "#engine/io-ports.ts";
 import type { RecordingRule } from "#engine/prometheus/recording-group.ts";
 import { makeSeries } from "#model/series.ts";
 
-/** The encoded labels of a rule's series, by a key that is equal for equal labels. */
-export type KnownSeries = ReadonlyMap<string, Uint8Array>;
+/** The last sample of each series of a rule, by a key that is equal for equal labels. */
+export type RuleSeries = ReadonlyMap<string, WrittenSample>;
 
 const NO_SERIES = makeSeries("", "", "", {});
 
-/** Collects one result. */
-export class RuleResult {
-  readonly series = new Map<string, Uint8Array>();
-  readonly #values: number[] = [];
-  readonly #labels: Readonly<Record<string, string>>;
-  readonly #previous: KnownSeries;
-  readonly #limit: number;
-  #count = 0;
-  #error = "";
-
-  constructor({ name, labels }: RecordingRule, previous: KnownSeries, limit: number) {
-    this.#labels = { __name__: name, ...Object.fromEntries(labels) };
-    this.#previous = previous;
-    this.#limit = limit || Infinity;
-  }
-
-  /** Why nothing of the result may be written, or "". */
-  get error(): string {
-    if (this.#count <= this.#limit) return this.#error;
-    return `exceeded limit of ${this.#limit} with ${this.#count} series`;
-  }
-
-  add(result: ResultSeries): void {
-    if (++this.#count > this.#limit) return;
-    const point = result.points(NO_SERIES).next();
-    const value = result.size === 1 && point?.values.length === 1 ? point.values[0] : undefined;
-    if (typeof value !== "number") {
-      this.#error =
-        "the result must be an instant vector or a scalar, and cannot have native histograms";
-      return;
-    }
-    const labels = { ...result.tags, ...this.#labels };
-    let key = "";
-    for (const name of Object.keys(labels).sort())
-      if (labels[name] !== "") key += `${name}\0${labels[name]}\0`;
-    if (this.series.has(key))
-      this.#error = "vector contains metrics with the same labelset after applying rule labels";
-    this.series.set(key, this.#previous.get(key) ?? encodeLabels(labels));
-    this.#values.push(value);
-  }
-
-  /** Leaves out the series that `earlier` rules have written, as the store would reject them. */
-  samplesAt(ms: number, earlier: readonly KnownSeries[]): WrittenSample[] {
-    const samples: WrittenSample[] = [];
-    let i = 0;
-    for (const [key, labels] of this.series) {
-      const value = this.#values[i++];
-      if (!earlier.some((series) => series.has(key))) samples.push({ labels, ms, value });
-    }
-    return samples;
-  }
-}
-
-/** Returns a staleness marker for each series that none of `current` has. */
-export function staleMarkers(
-  previous: KnownSeries,
-  current: readonly KnownSeries[],
+/** Throws if nothing of the result may be written. */
+export function recordedSeries(
+  { name, labels, series: previous }: RecordingRule & { readonly series: RuleSeries },
+  result: readonly ResultSeries[],
   ms: number,
-): WrittenSample[] {
-  const markers: WrittenSample[] = [];
-  for (const [key, labels] of previous)
-    if (!current.some((series) => series.has(key))) markers.push({ labels, ms, value: undefined });
-  return markers;
+): RuleSeries {
+  const own = { __name__: name, ...Object.fromEntries(labels) };
+  const series = new Map<string, WrittenSample>();
+  for (const one of result) {
+    const [value, ...others] = one.points(NO_SERIES).next()?.values ?? [];
+    if (typeof value !== "number" || others.length > 0 || one.size > 1)
+      throw new Error("the result must be a scalar or an instant vector without native histograms");
+    const all: Record<string, string> = { ...one.tags, ...own };
+    let key = "";
+    for (const label of Object.keys(all).sort()) if (all[label]) key += `${label}\0${all[label]}\0`;
+    if (series.has(key))
+      throw new Error("vector contains metrics with the same labelset after applying rule labels");
+    series.set(key, { labels: previous.get(key)?.labels ?? encodeLabels(all), ms, value });
+  }
+  return series;
 }
 
-/** Every word of a query that can be a metric name. */
-export function wordsOf(query: string): readonly string[] {
-  return query.match(/[^\s(){}[\],"'`=!~<>+*/%^@-]+/g) ?? [];
+/** Returns the samples of the series that none of `others` has. */
+export function samplesOnlyIn(series: RuleSeries, others: readonly RuleSeries[]): WrittenSample[] {
+  const samples: WrittenSample[] = [];
+  for (const [key, sample] of series) if (!others.some((one) => one.has(key))) samples.push(sample);
+  return samples;
 }
 
-/** False only if the query certainly does not read the metric. A selector can lack a name. */
-export function mayRead(query: string, metric: string): boolean {
-  return query.includes(metric) || NAMELESS_SELECTOR.test(query);
+export function staleMarkers(old: RuleSeries, current: readonly RuleSeries[], ms: number) {
+  return samplesOnlyIn(old, current).map(({ labels }): WrittenSample => ({ labels, ms }));
 }
 
 const NAMELESS_SELECTOR = /(?:^|[^\w:\s]|\s(?:and|or|unless|bool))\s*\{|#/i;
+
+/** False only if the query certainly does not read the metric. */
+export function mayRead(query: string, metric: string): boolean {
+  return query.includes(metric) || NAMELESS_SELECTOR.test(query);
+}

@@ -84,6 +84,7 @@ export function definitionOf(draft: Draft, known?: Rota): Rota {
     holidays: holidays.length === 0 ? undefined : holidays,
     rest: hours + from + until + holidays.join() === "" || rest === "" ? undefined : rest,
     announce: known?.announce,
+    "slack-group": known?.["slack-group"],
   });
 }
 

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";
 import { offlineRuleContext } from "#daemon/offline/offline-rules.ts";
+import { recordingRulesOf } from "#engine/prometheus/recording-group.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { ruleFileNamed, updateRuleFile } from "#rules/prometheus/rule-editing.ts";
 import { DEFAULT_RULE_SETTINGS } from "#rules/prometheus/rule-settings.ts";
@@ -56,7 +57,6 @@ batch
 test.each([
   [DEFAULT_RULE_SETTINGS, FILE, "unless you set record-rules = true in [[prometheus]]"],
   [{ ...SETTINGS, "record-rules": ["loki"] }, FILE, "unless you set record-rules = true"],
-  [{ ...SETTINGS, upgrading: true }, FILE, "until every member is upgraded"],
   [SETTINGS, FILE.replace("limit: 9", "tenant: 1"), "remote-write-url has no tenant"],
 ])(
   "skipped rules are named with the reason, and the alerts still load (%#)",
@@ -122,6 +122,19 @@ test("export turns any recording rules into any others", () => {
       );
       expect(written).toHaveLength(1);
       expect(text && recordingOf(text).script).toBe(script);
+    }),
+  );
+});
+
+test("any query and label in a file reach the task unchanged", () => {
+  const text = fc.string({ unit: fc.constantFrom(..."a'\"\\{}#é\n ") }).map((one) => `x${one}y`);
+  fc.assert(
+    fc.property(text, text, (expr, value) => {
+      const rules = [{ record: "a:b", expr, labels: { k: value } }];
+      const { script } = recordingOf(JSON.stringify({ groups: [{ name: "g", rules }] }));
+      expect(context.nodesOf(script).flatMap(recordingRulesOf)).toEqual([
+        { name: "a:b", text: expr, labels: [["k", value]] },
+      ]);
     }),
   );
 });

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import { seriesOf } from "#clients/prometheus/series.ts";
-import { RECORDING_BUFFER_SAMPLES_MAX } from "#sources/limits.ts";
-import { mayRead, RuleResult } from "#sources/recording/rule-series.ts";
+import { RECORDING_BUFFER_MAX } from "#sources/limits.ts";
+import { mayRead, recordedSeries } from "#sources/recording/rule-series.ts";
 import { WriteQueue } from "#sources/recording/write-queue.ts";
 import { ERRORS, RecordingSite, rule, START_MS } from "./recording-site.ts";
 
 const hosts = (...names) => names.map((host) => [{ host }, 1]);
-const errorsOf = (running) => running.evaluations().map(({ error }) => error);
+const errorsOf = (running) => running.last().rules.map(({ error }) => error);
 
 function siteWith(rules, more = {}, members = 1) {
   const site = new RecordingSite(members);
@@ -24,7 +24,7 @@ describe("as in Prometheus", () => {
 
   test("a rule reads what an earlier rule has recorded at the same timestamp, minus the offset", async () => {
     const rules = [rule("early", "first"), rule("first", "up"), rule("second", "first")];
-    const { site } = siteWith(rules, { offset: 3e9 });
+    const { site } = siteWith(rules, { offsetMs: 3000 });
     await site.tick();
     site.results.up = [[{ host: "a" }, 2]];
     await site.tick();
@@ -99,9 +99,9 @@ describe("as in Prometheus", () => {
 });
 
 test("a native histogram fails the rule, instead of being recorded as its count", () => {
-  const result = new RuleResult(rule("r", "q"), new Map(), 0);
-  result.add(seriesOf('{"metric":{},"histogram":[1,{"count":"1","sum":"2"}]}'));
-  expect(result.error).toContain("native histograms");
+  const result = [seriesOf('{"metric":{},"histogram":[1,{"count":"1","sum":"2"}]}')];
+  const state = { ...rule("r", "q"), series: new Map() };
+  expect(() => recordedSeries(state, result, 0)).toThrow("native histograms");
 });
 
 test.each([
@@ -132,7 +132,11 @@ describe("the store", () => {
     await site.tick();
     expect(site.series).toEqual({ "good{host=a}": "10:1" });
     expect(site.members[0].writeProblems()).toEqual([
-      { entry: "main", problem: expect.stringContaining("label value too long") },
+      {
+        name: "remote-write:main",
+        isBlind: true,
+        problem: expect.stringContaining("label value too long"),
+      },
     ]);
   });
 
@@ -140,7 +144,9 @@ describe("the store", () => {
     const { site } = siteWith([rule("r", "up")]);
     site.beforeWrite = () => Promise.reject(ERRORS.down);
     await site.tick(4);
-    expect(site.members[0].writeProblems()).toMatchObject([{ problem: ERRORS.down.message }]);
+    expect(site.members[0].writeProblems()).toMatchObject([
+      { problem: expect.stringContaining("503") },
+    ]);
     site.beforeWrite = async () => {};
     await site.tick();
     expect(site.series).toEqual({ "r{host=a}": "10:1 20:1 30:1 40:1 50:1" });
@@ -165,16 +171,13 @@ describe("the store", () => {
   });
 
   test("a full buffer drops the oldest samples", () => {
-    const buffer = { samples: RECORDING_BUFFER_SAMPLES_MAX - 3 };
+    const buffer = { samples: RECORDING_BUFFER_MAX - 3 };
     const queue = new WriteQueue({ buffer, send: () => new Promise(() => {}) });
     for (let ms = 0; ms < 10; ms++) {
       queue.add([{ labels: new Uint8Array(), ms, value: 1 }]);
-      void queue.flush();
+      queue.flush();
     }
-    expect([buffer.samples, queue.counts.samples_dropped]).toEqual([
-      RECORDING_BUFFER_SAMPLES_MAX,
-      7,
-    ]);
+    expect([buffer.samples, queue.counts.samples_dropped]).toEqual([RECORDING_BUFFER_MAX, 7]);
     expect(queue.takeProblem()).toStartWith("the buffer is full");
   });
 });
@@ -222,6 +225,13 @@ describe("on every member, a missing series resolves no alert", () => {
     expect(held()).toEqual([true, true, false]);
     await site.tick(3);
     expect(held()).toEqual([false, false, false]);
+  });
+
+  test("a later rule of the group is held from the first failure", async () => {
+    const { site } = siteWith([rule("job:a", "up"), rule("job:b", "job:a")]);
+    site.results.up = new Error("timeout");
+    await site.tick();
+    expect(site.holds("job:b")).toBe(true);
   });
 
   test("rules that read each other recover", async () => {

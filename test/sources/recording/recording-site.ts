@@ -48,6 +48,7 @@ export class RecordingSite {
   readonly members;
   readonly #stored = new Map();
   readonly #running = new Map();
+  readonly #stops = new Map();
 
   constructor(size = 1) {
     const [records, listeners] = [new Map(), []];
@@ -87,15 +88,26 @@ export class RecordingSite {
 
   define(id, rules, more = {}) {
     this.delete(id);
-    const group = { node: "n", cluster: "", every: EVERY_MS * 1e6, offset: 0, limit: 0, rules };
-    const task = { id, setFailure: (error) => this.failures.set(id, error?.message) };
-    const running = this.members.map((member) => member.open({ ...group, ...more }, task));
+    const { signal } = this.#stops.getOrInsert(id, new AbortController());
+    const setFailure = (error) => this.failures.set(id, error?.message);
+    const group = {
+      id,
+      task: id,
+      rules,
+      signal,
+      setFailure,
+      everyMs: EVERY_MS,
+      offsetMs: 0,
+      limit: 0,
+    };
+    const running = this.members.map((member) => member.open({ ...group, ...more }));
     this.#running.set(id, running);
     return running;
   }
 
   delete(id) {
-    for (const running of this.#running.get(id) ?? []) running.close();
+    this.#stops.get(id)?.abort();
+    this.#stops.delete(id);
     this.#running.delete(id);
   }
 

@@ -6,6 +6,7 @@
 import { until } from "../until.ts";
 
 export const BOT_TOKEN = "xoxb-bot-secret";
+export const USER_TOKEN = "xoxp-user-secret";
 export const SOCKET_TOKEN = "xapp-socket-secret";
 
 export class SlackMock {
@@ -21,6 +22,19 @@ export class SlackMock {
   /** Posts a reply to a deleted message in the channel, instead of rejecting it. */
   acceptsOrphans = false;
   readonly sockets = new Set();
+  /** The messages that were sent to the `response_url` of commands. */
+  readonly responses = [];
+  /** The member IDs of each user group, by handle. */
+  readonly groups = new Map();
+  /** The method and the caller of each request for user groups. */
+  readonly groupCalls = [];
+  /** Members that a user group cannot have, such as guests. */
+  readonly guests = new Set();
+  /** True if only the user token may edit user groups. */
+  restrictsGroups = false;
+  now = () => Date.now();
+  readonly #commands = new Map();
+  readonly #limitedCalls = new Map();
   readonly #uploads = new Map();
   readonly #confirmed = new Set();
   #count = 0;
@@ -74,6 +88,59 @@ export class SlackMock {
     await until("the envelope is confirmed", () => this.#confirmed.has(envelope_id));
   }
 
+  /** Sends a slash command on the last connection, or at once on all. Returns its payload. */
+  async command(user_id, line, { repeats = undefined, everywhere = false } = {}) {
+    const [command, ...words] = line.split(" ");
+    const trigger_id = `1.2.${++this.#count}`;
+    const payload = repeats ?? {
+      ...{ command, text: words.join(" "), user_id, channel_id: "Cops", trigger_id },
+      response_url: `${this.#server.url}any/commands/${trigger_id}`,
+    };
+    this.#commands.getOrInsert(payload.trigger_id, { atMs: this.now(), uses: 0 });
+    await until("the app is connected", () => this.sockets.size > 0);
+    const ids = [...this.sockets].slice(everywhere ? 0 : -1).map((socket) => {
+      const envelope = { envelope_id: crypto.randomUUID(), accepts_response_payload: true };
+      socket.send(JSON.stringify({ type: "slash_commands", ...envelope, payload }));
+      return envelope.envelope_id;
+    });
+    await until("the envelope is confirmed", () => ids.every((id) => this.#confirmed.has(id)));
+    return payload;
+  }
+
+  /** A `response_url` takes five messages within 30 minutes. */
+  #respondTo(trigger, fields) {
+    const command = this.#commands.get(trigger);
+    if (this.now() - command.atMs > 1_800_000) return new Response("expired_url", { status: 404 });
+    if (++command.uses > 5) return new Response("used_url", { status: 404 });
+    this.responses.push({ response_type: "ephemeral", ...fields, trigger });
+    return new Response("ok");
+  }
+
+  /** Both methods are in tier 2, which allows 20 requests a minute. */
+  #callGroups(method, fields, isUser) {
+    const times = (this.#limitedCalls.get(method) ?? []).filter((ms) => ms > this.now() - 60_000);
+    if (times.length >= 20) {
+      const headers = { "Retry-After": String(Math.ceil((times[0] + 60_000 - this.now()) / 1000)) };
+      return Response.json({ ok: false, error: "ratelimited" }, { status: 429, headers });
+    }
+    this.#limitedCalls.set(method, [...times, this.now()]);
+    const fail = (error) => Response.json({ ok: false, error });
+    if (this.errors.has(method)) return fail(this.errors.get(method));
+    const groupOf = ([handle, users]) => ({
+      ...{ id: `S${handle}`, handle, date_delete: 0 },
+      ...((fields.include_users === "true" || fields.users) && { users }),
+    });
+    if (method === "usergroups.list")
+      return Response.json({ ok: true, usergroups: [...this.groups].map(groupOf) });
+    if (this.restrictsGroups && !isUser) return fail("permission_denied");
+    if (!fields.usergroup) return fail("missing_argument");
+    if (!fields.users) return fail("no_users_provided");
+    const [handle, users] = [fields.usergroup.slice(1), fields.users.split(",")];
+    if (users.some((user) => this.guests.has(user))) return fail("invalid_users");
+    this.groups.set(handle, users);
+    return Response.json({ ok: true, usergroup: groupOf([handle, users]) });
+  }
+
   disconnect(reason) {
     for (const socket of this.sockets) socket.send(JSON.stringify({ type: "disconnect", reason }));
   }
@@ -93,6 +160,14 @@ export class SlackMock {
     const body = await request.text();
     const isJson = request.headers.get("content-type").includes("json");
     const fields = isJson ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(body));
+    if (kind === "commands") return this.#respondTo(method, fields);
+    const bearer = request.headers.get("authorization")?.slice("Bearer ".length);
+    if (method.startsWith("usergroups.") && [BOT_TOKEN, USER_TOKEN].includes(bearer)) {
+      this.groupCalls.push({ method, caller });
+      // Only the update takes JSON.
+      const read = isJson && method === "usergroups.list" ? {} : fields;
+      return this.#callGroups(method, read, bearer === USER_TOKEN);
+    }
     const token = method === "apps.connections.open" ? SOCKET_TOKEN : BOT_TOKEN;
     if (method === "chat.update") this.edits.push(caller);
     const isKnown = request.headers.get("authorization") === `Bearer ${token}`;
