@@ -79,6 +79,13 @@ test("users and tokens are listed without content, and only to administrators", 
   for (const secret of [token, "other-password"]) expect(world.stored()).not.toContain(secret);
 });
 
+test("a user's new password is listed under that user, whatever else the request says", async () => {
+  const world = await changeWorld();
+  const body = { name: "admin", current: "pw", password: "a long new password" };
+  await world.must("PUT /sessions/password", body);
+  expect(texts(await world.list("limit=1", "admin"))).toEqual(["change user ann"]);
+});
+
 test("a reader sees no more of a version than of the definition, and a team only its own", async () => {
   const world = await changeWorld();
   const ways = [{ kind: "post", options: { url: "http://chat.test/private" } }];

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { DefinitionWorld } from "./apply/world.ts";
 
 const handler = (token, repeat) =>
@@ -43,4 +44,16 @@ test("undoing a new secret fails, and names the flag that supplies the old one",
   );
   expect(ran).toMatchObject({ code: 0 });
   expect(world.current().options.url).toBe("http://a.test/?token=old");
+});
+
+test("the load directory's changes are listed once, however often it is loaded", async () => {
+  await using world = DefinitionWorld.lone();
+  for (const repeat of ["1m", "1m", "2m"]) {
+    world.write({ "handlers/x.yaml": handler("hunter", repeat) });
+    await new LoadDirectory(world.services, world.directory).run();
+  }
+  expect((await world.run("changes")).out.match(/load +\w+/g)).toEqual([
+    expect.stringContaining("changed"),
+    expect.stringContaining("created"),
+  ]);
 });

@@ -68,7 +68,8 @@ export function keysOf(
   const ids = [...new Set([params["id"], id].filter(Boolean))];
   if (kind === "handler") return ids.map((one) => JSON.stringify([params["topic"], one]));
   if (kind === "alertmanager") return [routesKeyOf(undefined)];
-  if (kind === "user") return [params["name"] ?? name ?? user.name];
+  if (kind === "user")
+    return [params["name"] ?? (call.request.method === "PUT" ? user.name : String(name))];
   if (kind === "check-in")
     return services.checkIns.select(params["job"] ?? "", search.get("instance") ?? "").map(keyOf);
   if (kind !== "override") return ids;

@@ -11,10 +11,10 @@ const PAGES = [
   ["tasks", "Rules"],
   ["routes", "Routes"],
   ["handlers", "Handlers"],
-  ["changes", "Changes"],
   ["readiness", "Readiness"],
   ["cluster", "Cluster"],
   ["log", "Server"],
+  ["changes", "Changes"],
 ] as const;
 
 /** The number of entries that are always visible on a phone. */

@@ -249,7 +249,7 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     ],
     [
       "rita",
-      /^(New|Edit|Delete|Add|Send|Save|Disable|Acknowledge\b|Unack|Silence$|Snooze|Reassign|Resolve|Expire|Extend|Take|Find|Page|Create)/,
+      /^(New|Edit|Delete\b|Add|Send|Save|Disable\b|Acknowledge\b|Unack|Silence$|Snooze|Reassign|Resolve|Expire|Extend|Take|Find|Page|Create\b)/,
     ],
   ])("no page offers %s a button that would be refused", async (user, refused) => {
     await signIn(user, "#alerts");
