@@ -24,11 +24,13 @@ interface Question {
 export class AbsenceChecks {
   peers: AbsencePeers | undefined;
   readonly #clock: Clock;
+  readonly #mayHaveLost: (group: Group) => boolean;
   readonly #sources = new Map<string, AbsenceSource>();
   #questions: Question[] = [];
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, mayHaveLost: (group: Group) => boolean) {
     this.#clock = clock;
+    this.#mayHaveLost = mayHaveLost;
   }
 
   register(context: NodeContext, source: AbsenceSource): void {
@@ -42,10 +44,11 @@ export class AbsenceChecks {
     const source = this.#sources.get(keyOf(query));
     const wanted = new Map<string, number | null>(query.groups.map((id) => [id, null]));
     let hasGroups = false;
-    for (const [{ id }, absentMs] of source?.absences() ?? []) {
+    for (const [group, absentMs] of source?.absences() ?? []) {
       hasGroups = true;
       if (wanted.size === 0) break;
-      if (wanted.has(id)) wanted.set(id, absentMs);
+      // After a pause, this member still has the old state of the partitions that others read now.
+      if (wanted.has(group.id) && !this.#mayHaveLost(group)) wanted.set(group.id, absentMs);
     }
     return {
       hasGroups,

@@ -36,7 +36,10 @@ export class OwnedPartitions {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.absences = new AbsenceChecks(clock);
+    this.absences = new AbsenceChecks(
+      clock,
+      ({ part }) => part !== 0 && this.#owned.get(part)?.source.hasLease() !== true,
+    );
   }
 
   open(dbrp: Dbrp, source: PartitionSource): Partition {

@@ -287,3 +287,20 @@ test("a batch task on a database that Kafka feeds keeps its .for() through a res
   const plan = planOf({ rule }, { members: 1, faults: [fault("restart", 0, 40, 1)], seconds: 60 });
   expect(levels(played(plan), "rule")).toEqual(["a: CRITICAL", "b: CRITICAL", "c: CRITICAL"]);
 });
+
+test("a member that wakes does not vouch for the dead hosts of a partition that it has lost", () => {
+  const hosts = Array.from({ length: 24 }, (_, i) => String.fromCharCode(97 + i));
+  const dead = hosts.slice(6);
+  const valueAt = (host, second) =>
+    dead.includes(host) && second > 40 + dead.indexOf(host) ? undefined : 0;
+  const scripts = {
+    dead: `${DEADMAN}.for(15s)`,
+    missing: `${STREAM}${HIGH}.missingData('fire', 28s)`,
+  };
+  // The member wakes just as the new owner asks whether a silent host has moved.
+  const faults = [fault("pause", 0, 53, 36)];
+  const kafka = { partitions: 6, snapshotSeconds: 60 };
+  const play = played(planOf(scripts, { agents: [hosts], faults, kafka, valueAt, seconds: 120 }));
+  for (const task of Object.keys(scripts))
+    expect(levels(play, task)).toEqual(dead.map((host) => `${host}: CRITICAL`));
+});
