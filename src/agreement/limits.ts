@@ -69,6 +69,9 @@ export const HORIZON_MIN_MS = 300_000;
 /** The timeout for a peer's response, and the wait for a peer that may be about to agree. */
 export const RESPONSE_WAIT_MS = 2_000;
 
+/** The response to a claim waits at most this long for the sender's earlier points to be evaluated. */
+export const CLAIM_DELAY_MS_MAX = 0.75 * RESPONSE_WAIT_MS;
+
 /** The interval at which undecided events are checked again. */
 export const RECHECK_MS = 100;
 

@@ -60,6 +60,12 @@ export class Arrivals implements PointGate {
     return this.#waiting.has(key);
   }
 
+  /** True if the sender's waiting points are all older than this timestamp. */
+  waitsBefore(key: string, time: number): boolean {
+    const last = this.#waiting.get(key)?.at(-1);
+    return last !== undefined && timeOf(last) < time;
+  }
+
   passes({ series, timeMs }: Point): boolean {
     const senders = this.#sendersOf(series);
     let passes = true;
