@@ -174,7 +174,7 @@ test("a member that returns after months applies the deletions that it missed, a
 });
 
 test.each(["start", "remove"])(
-  "tombstones are kept while a member is down, and dropped once it is back or removed (%s)",
+  "tombstones are kept while a member is down, and only those of tasks once it is back or removed (%s)",
   async (end) => {
     const cluster = await Cluster.of(1, 2, 3);
     await cluster.up.get(1).create("a");
@@ -184,7 +184,7 @@ test.each(["start", "remove"])(
     expect(cluster.rows(2)).toEqual([1, 1, 1, 1]);
     await cluster[end](3);
     await cluster.pass(90);
-    for (const n of cluster.members) expect(cluster.rows(n)).toEqual([0, 0, 0, 0]);
+    for (const n of cluster.members) expect(cluster.rows(n)).toEqual([0, 1, 0, 0]);
   },
 );
 
@@ -197,6 +197,23 @@ test("a deleted definition stays deleted, even if it came from a member that joi
   cluster.expectIds();
 });
 
+test("a backup that is months old does not bring back a deleted task", async () => {
+  const cluster = await Cluster.of(1, 2);
+  await cluster.up.get(1).create("a");
+  cluster.stop(2);
+  const backup = cluster.stores.get(2);
+  cluster.stores.set(2, new MemoryStore());
+  await cluster.start(2);
+  await cluster.up.get(1).delete("a");
+  await cluster.pass(90);
+  await cluster.start(1);
+  await cluster.pass(30);
+  cluster.stores.set(2, backup);
+  await cluster.start(2);
+  await cluster.pass(3);
+  for (const { ids } of cluster.up.values()) expect(ids()[1]).toEqual([]);
+});
+
 test("a tombstone on an old disk does not delete a definition that was created again", async () => {
   const cluster = await Cluster.of(1, 2);
   await cluster.up.get(1).create("a");
@@ -206,7 +223,7 @@ test("a tombstone on an old disk does not delete a definition that was created a
   await cluster.start(2);
   await cluster.pass(30);
   cluster.stop(2);
-  expect(cluster.rows(1)).toEqual([0, 0, 0, 0]);
+  expect(cluster.rows(1)).toEqual([0, 1, 0, 0]);
   await cluster.start(1);
   await cluster.up.get(1).create("a");
   cluster.stores.set(2, disk);
