@@ -5,6 +5,7 @@ import { parseGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readShape } from "#lib/formats/schema-error.ts";
 import { quoteValue, type Read, ValidationError, validating } from "#lib/input/validation.ts";
+import type { OriginalEvent } from "../events/event.ts";
 import type { Labels } from "../events/group-notification.ts";
 import type { Level } from "../level.ts";
 import { GROUP_EVENTS_MAX, GROUP_TIME_MAX_MS } from "../limits.ts";
@@ -27,7 +28,7 @@ export interface GroupPolicy {
   /** Each message stands alone: it has the level of its own alerts, and a single alert is unchanged. */
   readonly isBundle?: boolean;
   /** Returns the group of the alert's route at this level, which replaces `by` and the timers. */
-  routeGroupOf?(id: string, level: Level): RouteGroup | undefined;
+  routeGroupOf?(id: string, level: Level, event?: OriginalEvent): RouteGroup | undefined;
 }
 
 export interface RouteGroup extends Pick<GroupPolicy, "waitMs" | "intervalMs"> {

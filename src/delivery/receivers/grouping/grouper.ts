@@ -87,7 +87,7 @@ export class Grouper {
       record.groupId !== undefined
     )
       entry = this.#place(record, entry);
-    if (isRerouted) entry.routeLevel = level;
+    if (isRerouted && entry.group.route !== undefined) entry.routeLevel = level;
     const { group } = entry;
     const hadFiring = group.hasFiringAlerts;
     group.update(entry, this.#clock);
@@ -126,8 +126,9 @@ export class Grouper {
     const { policy, topic } = this.#deps;
     const { level } = record.latest;
     // A resolved alert stays in its group, and so does one whose new level has another receiver.
-    const current = level === OK ? undefined : policy.routeGroupOf?.(record.id, level);
-    const route = current ?? last ?? policy.routeGroupOf?.(record.id, OK);
+    const { event, id } = record;
+    const current = level === OK ? undefined : policy.routeGroupOf?.(id, level, event);
+    const route = current ?? last ?? policy.routeGroupOf?.(id, OK, event);
     const key = record.groupId ?? route?.key ?? groupKey(policy.by, record.tags);
     return (
       this.#groups.get(key) ??
@@ -412,8 +413,10 @@ export class Grouper {
     if (tags === undefined) return undefined;
     const { isBundle, texts } = policy;
     const { route } = group;
-    const others = group.othersThan(due.map(([{ record }]) => record && this.#entries.get(record)));
+    const known = group.othersThan(due.map(([{ record }]) => record && this.#entries.get(record)));
     const sent = due.map(([, delivery]) => delivery);
+    const wouldResolve = known.count === 0 && sent.every(({ event }) => event.level === OK);
+    const others = wouldResolve && !isBundle ? group.awaitingTurn() : known;
     const upcoming = this.#upcoming(group, sent);
     const count = others.count + upcoming.length;
     const isSingle = due.length === 1 && (route === undefined || count === 0);

@@ -253,6 +253,15 @@ export class NotificationGroup {
   }
 
   /**
+   * Like `othersThan`, for the firing alerts that are about to be sent. After a crash, another owner
+   * may have their turn, and this member only that of a recovery.
+   */
+  awaitingTurn(): { readonly count: number; readonly level: Level } {
+    const levels = [...this.expected.keys()].flatMap(({ latest }) => latest.level || []);
+    return { count: levels.length, level: levels.reduce<Level>((a, b) => (b > a ? b : a), OK) };
+  }
+
+  /**
    * The record to resend if the last message has the wrong level and no pending message will
    * correct it. This happens if two members send at the same time, or if an alert fires again
    * before its recovery is sent.
