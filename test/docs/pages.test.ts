@@ -181,5 +181,7 @@ $ kapacitor vet -strict-all alerts
 $ kapacitor test alerts
 \`\`\``,
   );
-  expect(commands.map(({ printed }) => printed)).toEqual(["", "", "28 passed, 0 failed"]);
+  // Without a server, `vet` cannot know whether `record-rules` is set.
+  const note = expect.stringMatching(/^note: rules\/slo-records.yml: .*record-rules = true.*$/);
+  expect(commands.map(({ printed }) => printed)).toEqual(["", note, "28 passed, 0 failed"]);
 });

@@ -5,7 +5,7 @@
 
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { dropsRecoveries, matchHint } from "#alert/options/match.ts";
-import { unknownMetricHintIn } from "#domain/languages/promql.ts";
+import { unknownMetricHintIn, unknownMetricIn } from "#domain/languages/promql.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Runtime } from "#lib/runtime.ts";
@@ -37,11 +37,14 @@ export async function taskAdvice(
   tasks: readonly StoredTask[],
   services: Uses,
 ): Promise<TaskAdvice> {
-  const { blind, advisories } = await services.queryAdvice(tasks).catch((error: unknown) => ({
-    blind: [],
-    // The request may already have saved its changes, so it must not fail.
-    advisories: [`a check could not be completed: ${errorMessage(error)}`],
-  }));
+  const { blind, advisories, recorded } = await services
+    .queryAdvice(tasks)
+    .catch((error: unknown) => ({
+      blind: [],
+      recorded: undefined,
+      // The request may already have saved its changes, so it must not fail.
+      advisories: [`a check could not be completed: ${errorMessage(error)}`],
+    }));
   const blindTasks = new Set(blind.map(({ task }) => task));
   const unknownMetrics = new Map<string, string>();
   const ofTasks = new Map<string, string>();
@@ -50,6 +53,7 @@ export async function taskAdvice(
     await slice.yieldIfDue();
     const hints: string[] = [];
     for (const hint of await services.advice(task)) {
+      if (recorded?.has(unknownMetricIn(hint) ?? "")) continue;
       const cause = blindTasks.has(task.id) ? unknownMetricHintIn(hint) : undefined;
       if (cause === undefined) hints.push(hint);
       else unknownMetrics.set(task.id, cause);

@@ -84,7 +84,7 @@ export function openRuleInputs(
         tryLogQueries(saved, { ...options, clock, store: outside.prometheus }),
         sqlAdvisories(saved, { ...options, clock, sql: outside.sql }),
       ]);
-      return { blind: prom.blind, advisories: [...prom.advisories, ...influx, ...logs, ...sql] };
+      return { ...prom, advisories: [...prom.advisories, ...influx, ...logs, ...sql] };
     },
   };
 }

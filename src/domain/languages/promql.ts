@@ -39,6 +39,10 @@ export function unknownMetricHintIn(warning: string): string | undefined {
   return /the metric \S+ has no recent samples(?:; did you mean \S+)?$/.exec(warning)?.[0];
 }
 
+export function unknownMetricIn(warning: string): string | undefined {
+  return /the metric (\S+) has no recent samples/.exec(warning)?.[1];
+}
+
 export interface Comparison {
   /** The query without its condition. */
   readonly query: string;

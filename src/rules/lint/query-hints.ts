@@ -65,6 +65,12 @@ function nodesOf(environment: TickEnvironment, task: Script): readonly NodeDefin
   }
 }
 
+/** The names of the metrics that a task records. */
+export function recordedMetricsOf(environment: TickEnvironment, task: Script): readonly string[] {
+  const nodes = hasRecordingRules(task.script) ? nodesOf(environment, task) : [];
+  return nodes.flatMap(recordingRulesOf).map(({ name }) => name);
+}
+
 function readQueries(environment: TickEnvironment, task: Script): readonly ScriptQuery[] {
   return nodesOf(environment, task)
     .filter(({ type }) => type.method === "queryProm")

@@ -7,7 +7,7 @@ import { formatFirst } from "#lib/formats/readable.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
-import { promQueriesOf, type ScriptQuery } from "../lint/query-hints.ts";
+import { promQueriesOf, recordedMetricsOf, type ScriptQuery } from "../lint/query-hints.ts";
 import { labelMismatch } from "./label-matching.ts";
 import { compactNeedsOf } from "./needs.ts";
 import { loadPromParser } from "./syntax.ts";
@@ -45,6 +45,8 @@ export interface QueryAdvice {
   /** The rules that have no data. See `describeBlindRules`. */
   readonly blind: readonly BlindRule[];
   readonly advisories: readonly string[];
+  /** The metrics that the tasks record. They have no samples before their first evaluation. */
+  readonly recorded?: ReadonlySet<string>;
 }
 
 type Count = (probes: readonly ProbeSpec[]) => Promise<ReadonlyMap<string, number>>;
@@ -62,7 +64,9 @@ export async function promqlAdvisories(
 ): Promise<QueryAdvice> {
   const slice = new TimeSlice(clock);
   const queries: TaskQuery[] = [];
+  const recorded = new Set<string>();
   await slice.each(tasks, (task) => {
+    for (const name of recordedMetricsOf(environment, task)) recorded.add(name);
     for (const query of promQueriesOf(environment, task)) queries.push({ ...query, task: task.id });
   });
   if (queries.length === 0) return { blind: [], advisories: [] };
@@ -71,7 +75,9 @@ export async function promqlAdvisories(
   await slice.each(queries, (query) => {
     const expression = isLogQuery(query) ? undefined : parse(query.text);
     if (expression === undefined) return;
-    const needs = query.isOptional ? [] : compactNeedsOf(expression, query.text, parse);
+    const mayBeEarly = query.text.split(/[^\w:]+/).some((word) => recorded.has(word));
+    const needs =
+      query.isOptional || mayBeEarly ? [] : compactNeedsOf(expression, query.text, parse);
     parsed.push({ ...query, mismatch: labelMismatch(expression), needs });
   });
   const advisories = [
@@ -89,7 +95,7 @@ export async function promqlAdvisories(
       clock.monoMs() < endMs ? probes.countNow(some[0] as Parsed, specs) : new Map();
     blind.push(...(await blindRules(some, count, slice)));
   }
-  return { blind, advisories };
+  return { blind, advisories, recorded };
 }
 
 function about({ task, line }: TaskQuery, problem: string | undefined): readonly string[] {

@@ -1,9 +1,13 @@
 /** Recording rules in the load directories of three members, with a real Prometheus as their store. */
 
 import { expect, test } from "bun:test";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
+import { BINARY } from "#scripts/lab/lab.ts";
+import { startLone } from "#scripts/lab/lone-daemon.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { decodeWriteRequest } from "#scripts/lab/remote-write.ts";
 import { prometheusMissing, startStore } from "#test/support/prometheus/real-prometheus.ts";
 import { found, until } from "#test/support/until.ts";
@@ -91,3 +95,28 @@ test.skipIf(prometheusMissing() !== undefined)(
     expect(cluster.webhook.received.map(({ level }) => level)).toEqual(["CRITICAL"]);
   },
 );
+
+test("the first apply warns of an unknown metric only if no rule records it", async () => {
+  await using stack = new AsyncDisposableStack();
+  const mock = stack.adopt(new PrometheusMock(), (one) => one.close());
+  mock.series = [{ metric: { __name__: "up" }, value: "1" }];
+  const sections = `[[prometheus]]\nurl = "${mock.url}"\nremote-write-url = "${mock.url}"\nrecord-rules = true`;
+  const directory = mkdtempSync(join(tmpdir(), "recording-"));
+  stack.defer(() => rmSync(directory, { recursive: true }));
+  const daemon = stack.adopt(await startLone({ directory, sections }), (one) => one.close());
+  const rules = [
+    { record: "job:up", expr: "up" },
+    { alert: "Recorded", expr: "job:up == 0" },
+    { alert: "Typo", expr: "job:upp == 0" },
+  ];
+  await Bun.write(
+    join(directory, "alerts/rules/a.yml"),
+    JSON.stringify({ groups: [{ name: "a", rules }] }),
+  );
+  const apply = Bun.spawn([BINARY, "-url", daemon.url, "apply", join(directory, "alerts")], {
+    stderr: "pipe",
+  });
+  const warnings = await apply.stderr.text();
+  expect(warnings).toContain("the metric job:upp has no recent samples");
+  expect(warnings).not.toContain("a.Recorded");
+});
