@@ -110,15 +110,15 @@ export class OldPoints {
     if (point.series.home === undefined) point.series.recordTime(point.timeMs);
     const id = seriesIdOf(point.series);
     const own = all.get(id);
-    if (own === undefined) {
-      if (all.size < ORDERED_SERIES_MAX) all.set(id, { newestMs: ms, oldSinceMs: undefined });
-    } else if (ms < own.newestMs && !isBeyond(own.newestMs, services.clock.now().ms)) {
+    if (own !== undefined && ms < own.newestMs) {
       own.oldSinceMs ??= services.clock.monoMs();
-    } else {
-      own.newestMs = ms;
-      own.oldSinceMs = undefined;
+      return own.oldSinceMs;
     }
-    return own?.oldSinceMs;
+    if (own !== undefined) own.oldSinceMs = undefined;
+    if (isBeyond(ms, services.clock.now().ms)) return undefined;
+    if (own !== undefined) own.newestMs = ms;
+    else if (all.size < ORDERED_SERIES_MAX) all.set(id, { newestMs: ms, oldSinceMs: undefined });
+    return undefined;
   }
 
   /** Continues the series from an old point. */

@@ -96,6 +96,14 @@ test("a newer healthy point resolves the alert at once, although an old one is h
   expect(sender.levels).toBe("CRITICAL OK");
 });
 
+test("a backfill resolves nothing although a timestamp from the future came before it", async () => {
+  const sender = new Sender();
+  await sender.report(97, 1);
+  await sender.report(97, 1, { offsetS: 3_600 });
+  await sender.backfill(40);
+  expect(sender.levels).toBe("CRITICAL");
+});
+
 test("a delayed copy of a write with several series of one group resolves nothing", async () => {
   const sender = new Sender();
   const write = (value, time) =>

@@ -63,7 +63,7 @@ test.each([12, 14, 15, 18, 44, 45, 64, 70, 93, 97])(
   },
 );
 
-test("a member whose clock is behind takes no point for old, and loses no level", () => {
+test("a member whose clock is behind takes current points for future ones, but loses no level", () => {
   const found = compare(ORDER_PLANS.overwrites(22, 2));
   expect(found.map(({ isStuck, lost, untrue }) => ({ isStuck, lost, untrue }))).toEqual(
     Array(2).fill({ isStuck: false, lost: 0, untrue: 2 }),

@@ -84,10 +84,12 @@ function dueChanges(plan: Plan, host: string, next: Rule, hold: number): string[
   let [newest, oldSince, followsHeld] = [-Infinity, Infinity, false];
   for (let second = 0; second < plan.seconds; second++) {
     for (const point of sentBy(plan, host, second)) {
-      const isOld = current !== OK && point.time < newest && newest <= second + FUTURE_SECONDS;
+      if (current === OK) newest = -Infinity;
+      const isOld = point.time < newest;
       oldSince = isOld ? Math.min(oldSince, second) : Infinity;
       const counts = !isOld || second - oldSince >= hold;
-      if (counts) [newest, oldSince] = [point.time, Infinity];
+      if (counts) oldSince = Infinity;
+      if (counts && point.time <= second + FUTURE_SECONDS) newest = point.time;
       const level = next(point, followsHeld && !(isOld && counts));
       if (level === undefined) continue;
       followsHeld = !counts && level < current;
