@@ -296,9 +296,7 @@ function openLoad(
       ...definitions,
       log,
       exclusively: (work) => transactions.exclusively(work),
-      get ruleSettings() {
-        return ruleSettings();
-      },
+      ruleSettings,
       alertmanagerFile: config.load["alertmanager-file"],
     },
     config.load.dir,

@@ -11,7 +11,7 @@ import { readUserText } from "#lib/formats/user-text.ts";
 
 export interface DiskOptions {
   /** If absent, rule files are converted with the default settings. */
-  readonly ruleSettings?: RuleSettings | undefined;
+  readonly ruleSettings?: () => RuleSettings | undefined;
   /** `[load] alertmanager-file`. If absent or empty, the file is looked for in the directory. */
   readonly alertmanagerFile?: string;
 }
@@ -29,7 +29,7 @@ export function diskSource(
     },
     async readRules(files) {
       const { readRuleFolder } = await import("#rules/prometheus/rule-tasks.ts");
-      return readRuleFolder(files, ruleSettings);
+      return readRuleFolder(files, ruleSettings?.());
     },
     routesPath: alertmanagerFile
       ? relative(directory, alertmanagerFile)

@@ -22,8 +22,8 @@ export async function sourceOf(path: string, api?: ApiClient): Promise<Directory
       (await foreignFileError(path)) ?? `${path} is not a directory; ${directoryHint(path)}`,
     );
   const hasRules = existsSync(join(path, RULES_FOLDER));
-  const ruleSettings = hasRules ? await api?.call("GET /prometheus/rule-settings", {}) : undefined;
-  return diskSource(path, { ruleSettings });
+  const settings = hasRules ? await api?.call("GET /prometheus/rule-settings", {}) : undefined;
+  return diskSource(path, { ruleSettings: () => settings });
 }
 
 async function foreignFileError(path: string): Promise<string | undefined> {
