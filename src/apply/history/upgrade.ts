@@ -20,7 +20,7 @@ const readEdits = decoder(Type.Object({ definition: Text, edits: Type.Array(Edit
  * member of the previous release would send them again.
  */
 export const moveHashesToHistory: UpgradeStep = {
-  version: 6,
+  version: 7,
   run(rows) {
     const all = new Map(rows.entries(sharedRecords));
     // An upgraded member may have sent its converted record already.
