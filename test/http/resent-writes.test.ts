@@ -180,7 +180,9 @@ test.each([
   ["the first copy is long ago", { waitMs: RESENT_WRITES_MS + 1 }],
 ])("after a timeout, a write is evaluated in full if %s", async (_, options) => {
   const { waitMs = 4_000, first = SPIKE, second = first, agent } = options;
-  const { write, timeOut, wait, levels } = server();
+  const { t, write, timeOut, wait, levels } = server();
+  // A line without a timestamp gets the server's time, which must be later than the other lines.
+  t.clock.advance(1);
   await timeOut(first, options);
   wait(waitMs);
   expect(await write(second, { agent })).toBe(204);

@@ -34,9 +34,14 @@ function readerOf(size: number, rank: number) {
   const startMs = memberAt(rank).wallOffsetMs - 60_000;
   return {
     /** `idle` has the values by second. */
-    read(part: number, idle: Record<number, number>, { isRepeated = false, by = rank } = {}) {
+    read(
+      part: number,
+      idle: Record<number, number>,
+      { isRepeated = false, by = rank, cpu = 0 } = {},
+    ) {
       const lines = Object.entries(idle).map(
-        ([second, value]) => `cpu,host=a idle=${value} ${startMs + 1_000 * Number(second)}`,
+        ([second, value]) =>
+          `cpu,cpu=${cpu},host=a idle=${value} ${startMs + 1_000 * Number(second)}`,
       );
       const body = new TextEncoder().encode(lines.join("\n"));
       const chunk = { ...DBRP, precision: "ms", body, part, isRepeated };
@@ -88,6 +93,17 @@ test("losing one Kafka partition does not make a member skip late points of anot
   const { read, lose, levels } = readerOf(1, 0);
   read(1, { 9: 5 });
   lose(2);
-  read(1, { 1: 50, 10: 5 });
+  // A late point of the same series would be held, and raise no event.
+  read(1, { 1: 50, 10: 5 }, { cpu: 1 });
   expect(levels()).toEqual([CRITICAL, OK, CRITICAL]);
+});
+
+test("after the loss of one Kafka partition, an old point of another still resolves no alert", () => {
+  const { read, lose, levels } = readerOf(1, 0);
+  read(1, { 9: 5 });
+  lose(2);
+  read(1, { 1: 50, 10: 5 });
+  expect(levels()).toEqual([CRITICAL]);
+  read(1, { 11: 50 });
+  expect(levels()).toEqual([CRITICAL, OK]);
 });
