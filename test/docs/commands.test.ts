@@ -38,11 +38,13 @@ const NAMES: Readonly<Record<string, string>> = {
   HOST: "localhost",
   COMMAND: "version",
   DIRECTORY: "alerts",
+  CHANGE: "$CHANGE",
 };
 
 /** Lines whose reader knows more than they say. */
 const KNOWN: Readonly<Record<string, string>> = {
   "kapacitor [-url http://HOST:9092] COMMAND": "kapacitor -url http://HOST:9092 COMMAND",
+  "kapacitor apply -comment TEXT": "kapacitor apply -comment TEXT night",
   "kapacitor help TOPIC": "kapacitor help window",
   "kapacitor alert ack ShopDown": "kapacitor alert ack disk",
   "kapacitor alert snooze ShopDown -until 08:00": "kapacitor alert snooze disk -until 08:00",
@@ -109,6 +111,12 @@ id: backup
 kind: slack
 \`\`\`
 
+\`\`\`yaml undone.yaml
+topic: unused
+id: undone
+kind: slack
+\`\`\`
+
 \`\`\`yaml night.yaml
 topic: disk
 id: night
@@ -162,6 +170,8 @@ $ kapacitor enable cpu
 $ curl "http://localhost:9092/write?db=telegraf" -d 'cpu,host=web1 usage_idle=4.2'
 $ kapacitor define-topic-handler storm.yaml
 $ kapacitor define-topic-handler backup.yaml
+$ kapacitor define-topic-handler undone.yaml
+$ CHANGE=$(kapacitor changes -id unused/undone | awk 'NR == 2 { print $1 }')
 $ kapacitor apply night
 $ kapacitor define-topic-handler night.yaml
 $ kapacitor define disk -tick disk.tick
