@@ -26,12 +26,13 @@ import {
 import {
   type ActionResult,
   applyAction,
+  linkResponse,
   reassignTargets,
-  withSkipped,
 } from "#incidents/links/changes.ts";
 import { outageOf } from "#incidents/links/link-outage.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { scopeOf, silenceOptions } from "#incidents/links/silencing.ts";
+import { selectAlerts } from "#incidents/respond.ts";
 import { notFound } from "../errors.ts";
 import { ACK_FORM_BYTES_MAX, ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
@@ -127,12 +128,14 @@ async function respondToClaim(
   let view = await loadAckView(claim, services);
   let changed: ActionResult | undefined;
   if (form !== undefined && view.kind === "open") {
-    const shown = await withSkipped(view, claim, services, form);
-    changed = await applyAction(claim, form, shown, visitor, services);
+    changed = await applyAction(claim, form, view, visitor, services);
     view = await loadAckView(claim, services);
   }
-  const { skipped = new Set<FiringAlert>() } =
-    view.kind === "open" ? await withSkipped(view, claim, services) : {};
+  const selection =
+    view.kind === "open"
+      ? await selectAlerts(view.all, linkResponse(claim, view, visitor), services)
+      : undefined;
+  const skipped = new Set(selection?.skipped);
   const context = {
     claim,
     names,

@@ -3,22 +3,20 @@
  *
  * The acknowledgement records the callback, so a replayed request has no effect, even if the assignee
  * has changed since.
- *
- * This implements the rule "Act on what was shown" of `docs/paging.md` for calls.
  */
 
-import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
+import type { AckDraft } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import type { Heard } from "#domain/http/ack-path.ts";
 import {
-  beganAt,
   type FiringAlert,
   isAssignee,
   isOpenToAnswer,
   loadAckView,
   loadOwnAlerts,
 } from "#incidents/links/ack-view.ts";
+import { type Response, refusalAmong, respond, selectAlerts } from "#incidents/respond.ts";
 import { isTestEvent } from "#oncall/notifications/shift-notification-event.ts";
 import { CALL_FORM_BYTES_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
@@ -76,9 +74,9 @@ export async function acknowledgeClaim(
   if (services.acks.last(claim)?.calls?.includes(call) === true)
     return "This call has already acknowledged the alert.";
   if (!isConfirmed) return NO_KEY;
-  if (!wasHeard(alert, heard)) return GOT_WORSE;
-  const edit = await services.acks.take(claim, draftOf(claim, call));
-  return edit.kind === "done" ? ACKNOWLEDGED : ACK_FAILED;
+  const { edits, unseen } = await respond([alert], callResponse(claim, id, heard), services);
+  if (unseen.length > 0) return GOT_WORSE;
+  return edits[0]?.kind === "done" ? ACKNOWLEDGED : ACK_FAILED;
 }
 
 async function acknowledgeGroup(
@@ -86,33 +84,32 @@ async function acknowledgeGroup(
   { heard, id, isConfirmed }: Callback,
   services: Uses,
 ): Promise<string> {
-  const { firing, unheard, waiting } = await unansweredOf(claim, id, services, heard);
-  if (firing === 0) return "These alerts have been resolved. No action is needed.";
-  if (waiting.length === 0)
-    return unheard > 0 ? GOT_WORSE : "These alerts are already acknowledged.";
-  if (!isConfirmed) return NO_KEY;
-  const edits = await acknowledgeAll(claim, waiting, id, services);
-  return edits.every(({ kind }) => kind === "done") ? "Alerts acknowledged. Goodbye." : ACK_FAILED;
+  const alerts = await loadOwnAlerts(claim, services);
+  if (alerts.length === 0) return "These alerts have been resolved. No action is needed.";
+  const response = callResponse(claim, id, heard);
+  const result = isConfirmed
+    ? await respond(alerts, response, services)
+    : { ...(await selectAlerts(alerts, response, services)), edits: [] };
+  if (result.chosen.length > 0 && !isConfirmed) return NO_KEY;
+  if (result.chosen.length > 0)
+    return refusalAmong(result.edits) ? ACK_FAILED : "Alerts acknowledged. Goodbye.";
+  if (result.unseen.length > 0) return GOT_WORSE;
+  return result.skipped.length > 0 ? ONLY_MUTED : "These alerts are already acknowledged.";
 }
 
-/**
- * Returns the alerts of a group that the callback would acknowledge. It also counts the firing alerts,
- * and the unacknowledged ones that the person has not heard of.
- */
-export async function unansweredOf(
+/** Describes a key press, a reply or a receipt. A token's time is rounded up to the minute. */
+export function callResponse(
   claim: AckClaim,
   callback: string,
-  services: Uses,
   heard?: Heard,
-): Promise<Record<"firing" | "unheard", number> & { readonly waiting: readonly AlertName[] }> {
-  const call = callId(callback);
-  const alerts = await loadOwnAlerts(claim, services);
-  const open = alerts.filter(({ ack }) => isOpenToAnswer(ack, claim));
-  const told = open.filter((alert) => wasHeard(alert, heard));
-  const waiting = told
-    .map(({ state, topic }) => ({ topic, id: state.id }))
-    .filter((name) => services.acks.last(name)?.calls?.includes(call) !== true);
-  return { firing: alerts.length, unheard: open.length - told.length, waiting };
+): Response<FiringAlert> {
+  const draft = draftOf(claim, callId(callback));
+  return {
+    person: claim.person,
+    shown: heard,
+    isNamed: () => claim.tags === undefined,
+    draftOf: () => draft,
+  };
 }
 
 /** True if the call has acknowledged an alert of its notification, through any member. */
@@ -126,21 +123,6 @@ export async function hasAcknowledged(
   return [claim, ...alerts.map(({ state, topic }) => ({ topic, id: state.id }))].some(
     (name) => services.acks.last(name)?.calls?.includes(call) === true,
   );
-}
-
-/** A token's time is rounded up to the minute, and it has no level. */
-function wasHeard(alert: FiringAlert, heard: Heard | undefined): boolean {
-  if (heard === undefined) return true;
-  return alert.state.level <= heard.level && beganAt(alert).ms <= heard.untilMs;
-}
-
-export function acknowledgeAll(
-  claim: AckClaim,
-  alerts: readonly AlertName[],
-  callback: string,
-  { acks }: Uses,
-): Promise<readonly AckEdit[]> {
-  return Promise.all(alerts.map((name) => acks.take(name, draftOf(claim, callId(callback)))));
 }
 
 function draftOf({ handler, person }: AckClaim, call: string): AckDraft {
@@ -157,6 +139,7 @@ function draftOf({ handler, person }: AckClaim, call: string): AckDraft {
 export const ACK_FAILED = "The acknowledgement failed. Please use the web interface.";
 const ACKNOWLEDGED = "Alert acknowledged. Goodbye.";
 const GOT_WORSE = "The incident has got worse during this call, and is not acknowledged.";
+const ONLY_MUTED = "The remaining alerts are muted, and are not acknowledged.";
 const NO_KEY = "No key was pressed.";
 
 const nameOf = ({ who }: Acknowledgement): string => who.slice(0, 60);

@@ -1,19 +1,17 @@
 /**
  * `actOnToken` acknowledges, snoozes or silences the alert or group of an acknowledgement token. It needs no
  * HTTP request and no public URL, so that a button in a chat can use it.
- *
- * This implements the rule "Act on what was shown" of `docs/paging.md` for chat buttons.
  */
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { KEY_SEPARATOR } from "#auth/ack-links.ts";
 import { nextMorningMs } from "#domain/morning.ts";
-import { type FiringAlert, isOpenToAnswer, loadAckView } from "#incidents/links/ack-view.ts";
-import { withSkipped } from "#incidents/links/changes.ts";
+import { type FiringAlert, loadAckView } from "#incidents/links/ack-view.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { shownAlerts } from "#incidents/links/shown-alerts.ts";
 import { silenceAlerts, silenceOptions } from "#incidents/links/silencing.ts";
+import { refusalAmong, respond } from "#incidents/respond.ts";
 import type { Time } from "#lib/time.ts";
 import { isTestEvent } from "#oncall/notifications/shift-notification-event.ts";
 import type { Services } from "../services.ts";
@@ -85,29 +83,9 @@ export async function actOnToken(
   const origin = { request: { headers: new Headers() }, sender: () => actor.source };
   const audited = auditedServices(services, origin, actor.who);
   if (action === "silence") return silence(claim, alerts, actor, audited);
-  const { skipped } = await withSkipped({ ...view, all: alerts }, claim, services);
-  const covered = alerts.filter((one) => !skipped.has(one));
-  if (covered.length === 0)
-    return {
-      kind: "refused",
-      error: "the firing alerts are muted and were never sent at their current severity",
-    };
+  const { who, isVerified, zone = "UTC" } = actor;
   const until =
-    action === "snooze"
-      ? { ms: nextMorningMs(actor.zone ?? "UTC", services.clock.now().ms), ns: 0 }
-      : undefined;
-  const result = await acknowledge(claim, covered, { ...actor, ...(until && { until }) }, audited);
-  if (result.kind !== "acknowledged") return result;
-  const rest = skipped.size > 0 && { skipped: skipped.size };
-  return until && result.count > 0 ? { kind: "snoozed", until, ...rest } : { ...result, ...rest };
-}
-
-async function acknowledge(
-  claim: AckClaim,
-  alerts: readonly FiringAlert[],
-  { who, isVerified, until }: Actor & Pick<AckDraft, "until">,
-  { acks }: TokenActionServices,
-): Promise<TokenResult> {
+    action === "snooze" ? { ms: nextMorningMs(zone, services.clock.now().ms), ns: 0 } : undefined;
   const draft: AckDraft = {
     who,
     isVerified,
@@ -115,22 +93,20 @@ async function acknowledge(
     ...(until && { until }),
     ...(claim.handler && { via: claim.handler }),
   };
-  const open = new Set(
-    alerts.filter(
-      ({ ack }) =>
-        isOpenToAnswer(ack, { ...claim, person: who }) ||
-        (until && ack?.who === who && ack.until?.ms !== until.ms),
-    ),
-  );
-  const edits = await Promise.all(
-    [...open].map(({ topic, state }) => acks.take({ topic, id: state.id }, draft)),
-  );
-  for (const edit of edits)
-    if (edit.kind === "refused" && edit.reason !== "not open")
-      return { kind: "refused", error: edit.error };
-  const by = new Set(alerts.map((alert) => (open.has(alert) ? who : (alert.ack?.who ?? who))));
+  const isNamed = (alert: FiringAlert): boolean => !claim.tags && view.own.includes(alert);
+  const response = { person: who, isNamed, draftOf: () => draft };
+  const { chosen, covered, edits, skipped } = await respond(alerts, response, audited);
+  const error =
+    covered.length === 0
+      ? "the firing alerts are muted and were never sent at their current severity"
+      : refusalAmong(edits);
+  if (error !== undefined) return { kind: "refused", error };
   const count = edits.filter(({ kind }) => kind === "done").length;
-  return { kind: "acknowledged", count, by: [...by] };
+  const rest = skipped.length > 0 && { skipped: skipped.length };
+  if (until && count > 0) return { kind: "snoozed", until, ...rest };
+  const taken = new Set(chosen);
+  const by = new Set(covered.map((alert) => (taken.has(alert) ? who : (alert.ack?.who ?? who))));
+  return { kind: "acknowledged", count, by: [...by], ...rest };
 }
 
 async function silence(

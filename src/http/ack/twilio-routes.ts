@@ -12,17 +12,18 @@ import { failureOf } from "#clients/twilio/status.ts";
 import { replyWith, sayOnce } from "#clients/twilio/twiml.ts";
 import { serviceSection } from "#config/daemon-config.ts";
 import { heardIn } from "#domain/http/ack-path.ts";
+import { loadOwnAlerts } from "#incidents/links/ack-view.ts";
+import { refusalAmong, respond } from "#incidents/respond.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import { contactMethodId } from "#oncall/notifications/shift-notification-event.ts";
 import type { Services } from "../services.ts";
 import {
   ACK_FAILED,
-  acknowledgeAll,
   acknowledgeClaim,
   type CallbackRequest,
+  callResponse,
   hasAcknowledged,
   readCallbackForm,
-  unansweredOf,
 } from "./callbacks.ts";
 
 type Uses = Services<"alerts" | "routes" | "config" | "history" | "oncall" | "silences">;
@@ -109,11 +110,10 @@ async function answerReply(form: URLSearchParams, services: Uses): Promise<strin
     const person = methods.get(/^[^:]+:(.+)$/.exec(handler)?.[1] ?? "");
     if (person === undefined) continue;
     const claim = { topic, id: "", tags: {}, time, handler, person };
-    const { waiting } = await unansweredOf(claim, sid, services);
-    const edits = await acknowledgeAll(claim, waiting, sid, services);
-    if (edits.some((edit) => edit.kind === "refused" && edit.reason !== "not open"))
-      return ACK_FAILED;
-    count += waiting.length;
+    const alerts = await loadOwnAlerts(claim, services);
+    const { chosen, edits } = await respond(alerts, callResponse(claim, sid), services);
+    if (refusalAmong(edits)) return ACK_FAILED;
+    count += chosen.length;
   }
   if (count === 0) return "You have no unacknowledged alerts.";
   return `You have acknowledged ${count} ${count === 1 ? "alert" : "alerts"}.`;

@@ -1,11 +1,12 @@
 /** `/alerts/acks`: acknowledgements. An extension. */
 
-import type { AckDefinitions, AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
+import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { INFO, levelName } from "#alert/level.ts";
 import type { Ack, AckBody } from "#api/acks.ts";
 import { authorOf } from "#auth/author.ts";
-import { mutedUnsent } from "#incidents/links/muted-unsent.ts";
+import { type Candidate, respond } from "#incidents/respond.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
@@ -32,11 +33,10 @@ export const acks = [
     async (call, services) => {
       const draft = draftOf(call.body, call, services);
       const named = await findFiringAlerts(call.body.alerts, services);
-      const change = changeOf(call.body, services.acks, draft);
-      const skipped = call.body["skip-unsent"] ? await unsentAmong(named, services) : undefined;
+      const { edits, skipped } = await change(named, call.body, draft, services);
       const made: Acknowledgement[] = [];
       const unreached = new Set<string>();
-      for (const edit of await Promise.all(named.filter((one) => !skipped?.has(one)).map(change))) {
+      for (const edit of edits) {
         const done = edited(edit);
         made.push(done.ack);
         for (const address of done.unreached) unreached.add(address);
@@ -48,41 +48,59 @@ export const acks = [
       return {
         acks: made.map(ackJson),
         unreached: [...unreached],
-        skipped: skipped && [...skipped].map(({ id, topic }) => ({ topic, event: id })),
+        skipped: !call.body["skip-unsent"]
+          ? undefined
+          : skipped.map(({ id, topic }) => ({ topic, event: id })),
       };
     },
     bodyOf("acknowledgement"),
   ),
 ];
 
-async function unsentAmong(
-  names: readonly AlertName[],
+async function change(
+  named: readonly AlertName[],
+  { action = "ack", handler, "skip-unsent": skipsUnsent }: AckBody,
+  draft: AckDraft,
   services: Uses,
-): Promise<ReadonlySet<AlertName>> {
-  const located = [...Map.groupBy(names, ({ topic }) => topic)].map(async ([topic, ofTopic]) => {
-    const firing = (await services.topicReads.events(topic, INFO)) ?? [];
-    const states = new Map(firing.map((state) => [state.id, state]));
-    return ofTopic.flatMap((name) => {
-      const state = states.get(name.id);
-      return state ? { name, topic, state } : [];
-    });
-  });
-  const unsent = await mutedUnsent((await Promise.all(located)).flat(), services);
-  return new Set([...unsent].map(({ name }) => name));
+): Promise<{ readonly edits: readonly AckEdit[]; readonly skipped: readonly AlertName[] }> {
+  const { acks } = services;
+  if (action === "unack" || action === "give back" || action === "note") {
+    const edits = named.map((alert) =>
+      action === "note" ? acks.note(alert, draft) : acks.unacknowledge(alert, draft.who),
+    );
+    return { edits: await Promise.all(edits), skipped: [] };
+  }
+  const isAck = action === "ack" || action === "take";
+  if (!isAck && !handler)
+    throw badRequest("invalid acknowledgement: a handler is required to reassign an alert");
+  return respond(
+    skipsUnsent ? await withStates(named, services) : named,
+    {
+      isNamed: () => false,
+      draftOf: () => draft,
+      // The caller has selected each alert, whoever has it.
+      choose: (covered) => covered,
+      ...(!isAck && handler && { targetOf: () => handler }),
+    },
+    services,
+  );
 }
 
-function changeOf(
-  { action = "ack", handler }: AckBody,
-  acks: AckDefinitions,
-  draft: AckDraft,
-): (alert: AlertName) => Promise<AckEdit> {
-  if (action === "unack" || action === "give back")
-    return (alert) => acks.unacknowledge(alert, draft.who);
-  if (action === "note") return (alert) => acks.note(alert, draft);
-  if (action === "ack" || action === "take") return (alert) => acks.take(alert, draft);
-  if (!handler)
-    throw badRequest("invalid acknowledgement: a handler is required to reassign an alert");
-  return (alert) => acks.reassign(alert, handler, draft);
+async function withStates(
+  names: readonly AlertName[],
+  services: Uses,
+): Promise<readonly Candidate[]> {
+  const states = new Map<string, ReadonlyMap<string, EventState>>();
+  const topics = new Set(names.map(({ topic }) => topic));
+  const reads = [...topics].map(async (topic) => {
+    const firing = (await services.topicReads.events(topic, INFO)) ?? [];
+    states.set(topic, new Map(firing.map((state) => [state.id, state])));
+  });
+  await Promise.all(reads);
+  return names.map((name) => {
+    const state = states.get(name.topic)?.get(name.id);
+    return { ...name, ...(state && { state }) };
+  });
 }
 
 function draftOf(body: AckBody, call: RouteRequest, services: Uses): AckDraft {

@@ -46,6 +46,7 @@ export interface Located {
 }
 
 export interface FiringAlert extends Located {
+  readonly id: string;
   readonly timeline: AlertTimeline;
   readonly ack: Acknowledgement | undefined;
   /** The acknowledgement that was cleared because the level rose. */
@@ -215,7 +216,7 @@ async function withTimelines(
       const last = ack === undefined ? acks.last({ topic, id }) : undefined;
       const worse = last?.ended === "worse" && isOfIncident(last, state) ? last : undefined;
       const next = (ack === undefined ? timeline.next : timeline.spared) ?? [];
-      return { topic, state, timeline, ack, worse, next };
+      return { topic, id, state, timeline, ack, worse, next };
     });
   });
   return (await Promise.all(loaded)).flat();
@@ -294,9 +295,12 @@ async function sentAmong(
 }
 
 /** True if the alert is unacknowledged, or has been reassigned, unless by the link's own person. */
-export function isOpenToAnswer(ack: Acknowledgement | undefined, { person }: AckClaim): boolean {
+export function isOpenToAnswer(
+  ack: Acknowledgement | undefined,
+  { person }: { readonly person?: string | undefined },
+): boolean {
   if (ack?.asked === undefined) return ack === undefined;
-  return ack.who !== person || receiverNames([ack.asked.handler]).includes(person);
+  return ack.who !== person || receiverNames([ack.asked.handler]).includes(ack.who);
 }
 
 /** True if the visitor made this acknowledgement. */
