@@ -14,6 +14,8 @@ const EXCEPTIONS: readonly (readonly [from: string, to: string])[] = [
   ["log/handler-log.ts", "receivers/former-receiver.ts"],
   // A record keeps its last decision, for reports and to notice a change.
   ["log/record.ts", "decision/due.ts"],
+  // A contact's notifications wait in its log while an edit replaces the handler.
+  ["log/handler-log.ts", "receivers/notification.ts"],
   // The queue holds notifications, which know their group.
   ["queue/handler-queue.ts", "receivers/notification.ts"],
 ];

@@ -17,21 +17,28 @@ export const ConfigSource = Type.Object({
 });
 export type ConfigSource = Static<typeof ConfigSource>;
 
+const StoredSource = Type.Object({
+  ...ConfigSource.properties,
+  /** See `escalation-ids.ts`. */
+  escalationIds: Type.Optional(Type.Record(Type.String(), Type.String())),
+});
+export type StoredSource = Static<typeof StoredSource>;
+
 /** A cluster has at most one configuration without a team. */
 export const CONFIG_ID = "alertmanager";
 
-export const alertmanagerConfigs = sharedRecord<ConfigSource>({
+export const alertmanagerConfigs = sharedRecord<StoredSource>({
   name: "alertmanager-config",
   idOf: () => CONFIG_ID,
-  schema: ConfigSource,
+  schema: StoredSource,
   countMax: 1,
   lengthMax: CONFIG_LENGTH_MAX,
 });
 
-export const teamConfigs = sharedRecord<ConfigSource>({
+export const teamConfigs = sharedRecord<StoredSource>({
   name: "team-routes",
   idOf: ({ team = "" }) => team,
-  schema: ConfigSource,
+  schema: StoredSource,
   countMax: TEAM_CONFIGS_MAX,
   lengthMax: CONFIG_LENGTH_MAX,
 });

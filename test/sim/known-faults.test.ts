@@ -45,42 +45,9 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     ["after lacks the level of second 50 of host 2: punctual levels [C50 -90], sent []"],
   ],
   [
-    "a snoozed event without recoveries pages early",
-    "paging/stories 300020",
-    [
-      // All three people were paged during the snooze, so nobody is left when it ends.
-      "hearOpenAlert: nobody has heard of alpha at 508.0",
-      "escalateAcrossRelapses: chris lacks alpha at 508.0",
-      "escalateAlert: chris lacks alpha at 508.0",
-      "pageOnlyOpenAlerts: chris got alpha at 117.0",
-      "pageOnlyOpenAlerts: anna got alpha at 477.3",
-    ],
-  ],
-  [
-    "the assignee of a warning gets two recoveries",
-    "paging/stories 140016",
-    ["recoverOnce: ben needs no recovery of bravo at 1329.0"],
-  ],
-  [
     "a fallback that got a whole group is paged again at another alert's turn",
     "paging/stories 300040",
     ["pageOnce: pagerduty was paged again for alpha,bravo at 1509.3"],
-  ],
-  [
-    "an event without recoveries recurs in a policy that repeats, and pages twice",
-    "paging/stories 300043",
-    [
-      "pageOnce: anna was paged again for alpha at 2046.4",
-      "pageOnce: ben was paged again for alpha at 2226.7",
-    ],
-  ],
-  [
-    "an alert that gets worse in a policy that repeats pages twice in each round",
-    "paging/stories 500029",
-    [
-      "pageOnce: anna was paged again for alpha at 790.7",
-      "pageOnce: ben was paged again for alpha at 972.4",
-    ],
   ],
   [
     "points that a partition has lost shift a count window, which skips a short warning",

@@ -20,10 +20,10 @@ test("the help describes the simulator of every plan", () => {
 });
 
 test("a hunt prints a command that replays its failure", () => {
-  const hunt = sim("--hunt", "0.001", "paging/stories", "--from", "717");
+  const hunt = sim("--hunt", "0.001", "paging/stories", "--from", "685");
   const [, command = "", violation] =
     /^FAILED \.\/scripts\/sim (.*)\n {2}(.*)/m.exec(hunt.output) ?? [];
-  expect([hunt.code, command]).toEqual([1, "paging/stories 717"]);
+  expect([hunt.code, command]).toEqual([1, "paging/stories 685"]);
   expect(sim(...command.split(" "))).toEqual({
     code: 1,
     output: expect.stringContaining(`Violates ${violation}`),

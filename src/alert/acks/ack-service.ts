@@ -308,9 +308,10 @@ export class AckService implements AckDefinitions {
       if (acks.of(event.topic, event.id) !== ack) return;
       const nowMs = clock.now().ms;
       const state = stateOf(event);
-      if (hasShiftEnded(ack, state, nowMs, onCallFor)) {
-        // Every owner writes this change, and the event's time is equal on all of them.
-        const ended = endingAt(ack, Math.max(ack.at.ms, Math.min(dataTimeOf(event).ms, nowMs)));
+      // Every owner writes this change, and the event's time is equal on all of them, and after a restart.
+      const returnedMs = Math.max(ack.at.ms, Math.min(dataTimeOf(event).ms, nowMs));
+      if (hasShiftEnded(ack, state, returnedMs, onCallFor)) {
+        const ended = endingAt(ack, returnedMs);
         acks.put(ended);
         this.#ended(ended);
       } else void actions.record([keptAction(ack, event)]);

@@ -28,6 +28,7 @@ import {
 } from "../options/match.ts";
 import { propertiesOf } from "../options/option-schema.ts";
 import { decodeOptions } from "../options/options.ts";
+import type { ContactKey } from "./contact-key.ts";
 import type { HandlerKind, HandlerServices, HandlerSpec } from "./handler.ts";
 import { knownProblems } from "./optional-parts.ts";
 
@@ -47,6 +48,16 @@ export interface CheckedHandler {
   /** Set if `global = true` adds the handler. With `once`, routes can replace it. */
   readonly isGlobal?: true;
   readonly routed?: Routed;
+  readonly contact?: Contact;
+}
+
+/** Marks the handler of a contact method or a fallback in an escalation. */
+export interface Contact {
+  readonly key: ContactKey;
+  /** The handler's ID before any rename. The keys of its groups' incidents contain it. */
+  readonly firstId: string;
+  /** For a fallback: the ID of the handler that it notifies. */
+  readonly fallback?: string;
 }
 
 /** Marks a handler of a receiver in `alertmanager.yml`. Its routes and inhibition rules apply. */
@@ -59,6 +70,8 @@ export interface Routed {
   readonly pages?: { readonly routes: string; readonly hasOwnRepeat: boolean };
   /** If `otherwise` names a receiver: the IDs of its first rota, if any, and its integrations. */
   readonly fallbacks?: readonly string[];
+  /** For an escalation whose receiver was renamed. See `alertmanager/escalation-ids.ts`. */
+  readonly permanentId?: string;
 }
 
 export type Checked =

@@ -10,7 +10,7 @@ export interface StoredDefinition {
   readonly spec: string;
   /** For a former receiver: it may keep the same incidents as the one that replaced it. */
   readonly sharesIncidents?: true;
-  /** Set for a contact method. See `delivery/reconcile/edits/changed-contacts.ts`. */
+  /** Set for a contact method. See `delivery/reconcile/edits/retired-contacts.ts`. */
   readonly person?: string;
 }
 

@@ -25,6 +25,8 @@ export interface OptionFacts<T = unknown> {
   readonly expects?: ValueFormat;
   /** It names who is notified. A team may use a service only by setting such an option. */
   readonly isDestination?: true;
+  /** Returns the same text for all spellings of one destination. */
+  readonly canonical?: (text: string) => string;
   /** It replaces the address to which the server's configuration sends. */
   readonly isAddress?: true;
   /** The TICKscript property, if its name is not the option's in camel case. `false` for none. */

@@ -95,7 +95,7 @@ function definitionsIn(store: Store): BackupContents {
       .filter(({ isGone }) => !isGone)
       .map((record) => ({ ...exportedRota(record, allSwaps, { nowMs, isPerson }) })),
   };
-  const [main] = shared(alertmanagerConfigs);
+  const [main] = shared(alertmanagerConfigs).map(({ escalationIds: _, ...source }) => source);
   const origin = shared(exportKeys)[0]?.id ?? "backup";
   return {
     definitions,

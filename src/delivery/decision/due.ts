@@ -36,7 +36,7 @@ export interface Situation {
   readonly matches: boolean;
   /** The handler is an earlier definition, whose receiver gets only recoveries. */
   readonly isFormer: boolean;
-  /** A current handler may have opened the incident that the former receiver would close. */
+  /** The former receiver's recovery would contradict what a current handler has sent. */
   readonly sharesIncident: boolean;
 
   /** The level that the receiver last accepted, and the worst one since the alert began. */
@@ -147,7 +147,7 @@ function pagerActionOf(s: Situation): PagerAction {
 function formerDue(s: Situation): Decision {
   if (!s.isUnsure) return nothing("up-to-date");
   if (s.isSilenced) return wait("silenced");
-  return s.level !== OK && s.sharesIncident ? wait("shared-incident") : send("former-receiver");
+  return s.sharesIncident ? wait("shared-incident") : send("former-receiver");
 }
 
 /** Handlers without escalation send events. */

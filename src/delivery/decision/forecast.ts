@@ -157,7 +157,10 @@ class Future {
         byHandler.get(planned.handler)?.deliveryMs(planned, dueMs) ?? dueMs,
       acks: acksAt(context.acks, () => this.startMs),
       clock: { now: () => ({ ms: this.startMs, ns: 0 }), monoMs: () => context.clock.monoMs() },
-      records: { logOf: (_, handler) => ({ records: { get: () => this.#copies.get(handler) } }) },
+      records: {
+        logOf: (_, handler) => ({ records: { get: () => this.#copies.get(handler) } }),
+        retiredOf: (log) => context.records.retiredOf(log),
+      },
     };
   }
 

@@ -169,7 +169,7 @@ export class RecordSituation implements Situation {
   }
 
   get isUnsure(): boolean {
-    return this.record.isUnsure;
+    return this.record.isUnsure || this.record.isLeftAtRetired;
   }
 
   get decided(): Level {

@@ -9,7 +9,6 @@ import { GIVEN_UP, stopped } from "../decision/explain.ts";
 import { EventSituation } from "../decision/situation.ts";
 import { LogRecord } from "../log/record.ts";
 import type { FullContext } from "../reconcile/context.ts";
-import { ChangedContacts } from "../reconcile/edits/changed-contacts.ts";
 import { FormerReceivers } from "../reconcile/edits/former-receivers.ts";
 import { HandlerLifecycle } from "../reconcile/edits/handler-lifecycle.ts";
 import { StrandedIncidents } from "../reconcile/edits/stranded-incidents.ts";
@@ -40,13 +39,12 @@ export function createComponents(
   const formers = new FormerReceivers(context, { updater, reconciler });
   const core = { updater, ordered, reconciler, formers };
   const stranded = new StrandedIncidents(context, { ...core, deletedState });
-  const contacts = new ChangedContacts(context, { ...core, stranded });
   const deferrals = new Deferrals(context, core);
   const dispatcher = new Dispatcher(context, { ...core, deferrals });
   const selector = new HandlerSelector(context, { ...core, deferrals, dispatcher });
   const expire: HandlerLifecycle["expire"] = (log) => lifecycle.expire(log);
-  const sweeper = new Sweeper(context, { ...core, contacts, expire });
-  const lifecycle = new HandlerLifecycle(context, { ...core, sweeper, contacts, stranded });
+  const sweeper = new Sweeper(context, { ...core, expire });
+  const lifecycle = new HandlerLifecycle(context, { ...core, sweeper, stranded });
   return { ...core, sweeper, dispatcher, selector, lifecycle };
 }
 

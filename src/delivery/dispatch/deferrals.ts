@@ -91,8 +91,8 @@ export class Deferrals {
   /** True if events of the alert are still queued under an earlier ID of the handler. */
   isBehindRename(handler: ActiveHandler, event: OwnedEvent): boolean {
     const { ownership } = this.#context;
-    for (const { id, isDeleted } of handler.log.movedFrom) {
-      if (!isDeleted || !ownership.isSending(event, id)) continue;
+    for (const { isDeleted, key } of handler.log.movedFrom) {
+      if (!isDeleted || !ownership.isSending(event, key)) continue;
       this.#trace(event, handler, BEHIND);
       return true;
     }

@@ -286,10 +286,16 @@ export class Dispatcher {
     this.#finish(ticket, entry ? { kind: "done", newest: position, entry } : { kind: "done" });
   }
 
-  /** Moves the notifications that have not started to a redefined handler. */
+  /** Moves the notifications that have not started to a redefined handler. Their wait continues. */
   transfer(handler: ActiveHandler, waiting: readonly Notification[]): void {
     for (const notification of waiting) {
-      if (notification instanceof Send) notification.handler = handler;
+      if (notification instanceof Send) {
+        notification.handler = handler;
+        handler.groups?.expect(
+          notification.record,
+          this.#context.clock.monoMs() - notification.startedAt,
+        );
+      }
       handler.enqueue(notification);
     }
   }

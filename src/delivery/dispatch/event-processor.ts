@@ -16,9 +16,8 @@ import type { EventOrder } from "#alert/ports.ts";
 import type { DeliveryContext } from "../context.ts";
 import { restartEscalations } from "../escalation/timers.ts";
 import { otherLevel } from "../log/record.ts";
+import { keepFinished } from "./finished-incidents.ts";
 import type { HandlerSelector } from "./handler-selector.ts";
-import { isFromLateData, keepInterrupted } from "./interrupted-firings.ts";
-import { keepWithheld } from "./withheld-firings.ts";
 
 export interface EventProcessorDeps {
   readonly selector: HandlerSelector;
@@ -60,12 +59,8 @@ export class EventProcessor {
     }
     const known =
       levels.evaluated(event) ?? (isShared ? levels.findPredecessor(event)?.level : undefined);
-    const before =
-      isShared && isFromLateData(this.#context, event) && topics.event(event.topic, event.id);
-    keepWithheld(this.#context, event);
+    keepFinished(this.#context, event, this.#deps.selector.isResuming);
     const stored = topics.record(event, order, isShared);
-    if (before && before.level > event.level && this.#deps.selector.isResuming)
-      keepInterrupted(this.#context, before, event);
     const previousLevel = known ?? stored;
     this.#begin(event, previousLevel);
     return this.#select(event, previousLevel, only);

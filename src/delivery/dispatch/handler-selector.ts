@@ -10,6 +10,7 @@ import { nonFiniteFields } from "#alert/events/event-codec.ts";
 import { isLater } from "#alert/events/incident.ts";
 import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
 import type { Routed } from "#alert/handlers/handler-kinds.ts";
+import { FORMER_PREFIX } from "#alert/handlers/receiver-name.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/options/match.ts";
 import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/traces/trace-reasons.ts";
@@ -26,19 +27,19 @@ import {
 import { type LateFiring, LateFirings } from "../decision/late-data/late-firings.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { advanceEscalation } from "../escalation/head-start.ts";
-import { roundStartMs } from "../escalation/round.ts";
+import { roundOf } from "../escalation/round-start.ts";
 import { followSilence, noteQueued } from "../escalation/timers.ts";
 import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord, otherLevel } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { FullContext } from "../reconcile/context.ts";
 import type { FormerReceivers } from "../reconcile/edits/former-receivers.ts";
+import { retire } from "../reconcile/edits/retired-contacts.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import type { RecordUpdater } from "../reconcile/record-updater.ts";
 import type { OrderedRetryQueue } from "../reconcile/retry/ordered-retry-queue.ts";
 import type { Deferrals } from "./deferrals.ts";
 import type { Dispatcher } from "./dispatcher.ts";
-import { interruptedFirings } from "./interrupted-firings.ts";
 
 export interface HandlerSelectorDeps {
   readonly updater: RecordUpdater;
@@ -65,13 +66,13 @@ export class HandlerSelector {
     this.#startedMs = context.clock.now().ms;
   }
 
-  /** Only then can a notification have been interrupted. See `Reconciler.isResuming`. */
+  /** See `Reconciler.isResuming`. */
   get isResuming(): boolean {
     return this.#deps.reconciler.isResuming;
   }
 
   /**
-   * Returns the IDs of the external handlers that get a turn. See `EventSink.accept` for `only`.
+   * Returns the keys of the external handlers that get a turn. See `EventSink.accept` for `only`.
    */
   select(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
@@ -88,7 +89,7 @@ export class HandlerSelector {
     const external: string[] = [];
     let internal: ActiveHandler[] | undefined;
     for (const handler of this.#context.registry.of(event.topic)) {
-      const { id } = handler.identity;
+      const { key } = handler.log;
       if (event.lastedMs !== undefined) this.#advance(handler, event.id, event.lastedMs);
       if (handler.sendsRouteGroups || isForOthers(this.#context, event, handler)) continue;
       // The incident's timer still runs if its summary has overtaken another member's recovery.
@@ -96,10 +97,10 @@ export class HandlerSelector {
         this.#advance(handler, event.id, event.continued.lastedMs);
       if (isOfSummary(event) && this.#followsSummary(handler, event)) continue;
       if (this.#followsLate(handler, event, ended)) continue;
-      if (handler.external && only?.includes(id) === false) continue;
+      if (handler.external && only?.includes(key) === false) continue;
       if (handler.routed && !this.#isRoutedTo(handler, handler.routed, event)) continue;
       if (!this.#getsTurn(handler, event, previousLevel)) continue;
-      if (handler.external) external.push(id);
+      if (handler.external) external.push(key);
       else internal = [...(internal ?? []), handler];
     }
     this.#noteForDeleted(event, previousLevel);
@@ -137,11 +138,7 @@ export class HandlerSelector {
     if ((!handler.escalation && !handler.groups) || event.caughtUpFor) return false;
     const record = handler.log.records.get(event.id);
     if (record === undefined) return false;
-    const firings =
-      ended.length > 0 || !this.isResuming
-        ? ended
-        : interruptedFirings(this.#context, record, event);
-    if (firings.length > 0 && summarizeLate(this.#context, record, firings))
+    if (ended.length > 0 && summarizeLate(this.#context, record, ended))
       this.#deps.reconciler.wake(record);
     if (!awaitsSummary(this.#context, record)) return false;
     const { isOverdue, lastedMs = 0 } = record.event ?? {};
@@ -158,13 +155,17 @@ export class HandlerSelector {
 
   /** A resend always gets its turn. The dispatcher decides then whether it is still due. */
   #selectResend(event: ResendEvent): readonly string[] {
-    const { resendTo: id } = event;
+    const { resendTo: key, topic } = event;
     const { records, registry } = this.#context;
     const { dispatcher, formers, updater } = this.#deps;
-    this.#context.routing.attachHandler(event.topic, id);
+    this.#context.routing.attachHandler(topic, key);
     const former = event.resend?.former;
-    if (former !== undefined && !registry.find(event.topic, id)) formers.open(event.topic, former);
-    const handler = registry.find(event.topic, id);
+    if (former !== undefined && records.byKey(topic, key)?.handler === undefined) {
+      if (key.startsWith(FORMER_PREFIX)) formers.open(topic, former);
+      else retire(this.#context, records.open(topic, key), former);
+    }
+    const id = records.idOf(topic, key);
+    const handler = registry.find(topic, id);
     if (handler === undefined) {
       // Another owner shares its queue while the handler is deleted.
       if (this.#deps.ordered.has(event, id)) {
@@ -172,7 +173,7 @@ export class HandlerSelector {
       }
       return [];
     }
-    if (handler.sendsRouteGroups) return [id];
+    if (handler.sendsRouteGroups) return [key];
     const record = records.openRecord(handler.log, event.id, OK);
     const before = record.latest;
     updater.observeResend(record, handler, event);
@@ -184,7 +185,7 @@ export class HandlerSelector {
     }
     handler.expect(record, this.#overdueMs(record, handler));
     noteQueued(this.#context, record);
-    return [id];
+    return [key];
   }
 
   /** The receivers that an alert is not routed to are not traced, because there may be thousands. */
@@ -258,7 +259,7 @@ export class HandlerSelector {
   /** A member that has missed a whole alert knows from the completion that its recovery is a change. */
   #levelWithoutRecord({ log }: ActiveHandler, event: RaisedEvent, previousLevel: Level): Level {
     if (event.level !== OK || previousLevel !== OK) return previousLevel;
-    const sent = this.#context.ownership.lastSent(event, log.id);
+    const sent = this.#context.ownership.lastSent(event, log.key);
     return sent !== undefined && isLater(event.time, sent.time) ? sent.level : OK;
   }
 
@@ -280,7 +281,7 @@ export class HandlerSelector {
     let record = log.records.get(event.id);
     const isWanted = isMatch && event.level !== OK;
     if (record === undefined && !isWanted) {
-      const isSent = event.level === OK && (ownership.lastSent(event, log.id)?.level ?? OK) !== OK;
+      const isSent = event.level === OK && (ownership.lastSent(event, log.key)?.level ?? OK) !== OK;
       if (!isMatch) return this.#rejected(handler, event, verdict);
       if (!isSent && !(event.level === OK && levels.mayBeSent(event))) {
         this.#trace(event, handler, NEVER_NOTIFIED);
@@ -335,7 +336,7 @@ export class HandlerSelector {
     const order = handler.escalation.onCall?.chain.orderAt(nowMs);
     const waitedMs = this.#waitedMs(event);
     // The plan covers only the current round, and an earlier one may have paged other people.
-    if (order && roundStartMs(this.#context, record, order) > nowMs - waitedMs) return true;
+    if (order && roundOf(this.#context, record, order).startMs > nowMs - waitedMs) return true;
     // Someone whom the escalation has not reached must not get a recovery.
     // An acknowledgement may come from another clock, and a missing recovery is worse.
     const toleranceMs = ack && event.raisedBy !== undefined ? CLOCK_SKEW_MS : TIMER_TOLERANCE_MS;

@@ -78,7 +78,7 @@ function wasNotified(
   return handlers
     .flatMap(({ log }) => {
       // An event is also completed if nothing had to be sent.
-      const done = ownership.lastSent(event, log.id);
+      const done = ownership.lastSent(event, log.key);
       return [log.records.get(event.id)?.sent, done?.entry ? done.entry.sent : done];
     })
     .some(

@@ -15,7 +15,8 @@ import type { FirstPage } from "#ownership/contract.ts";
 import { RECONCILE_TICK_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { NotificationGroup } from "../receivers/grouping/notification-group.ts";
-import { type PlanContext, pageOf, roundStartMs } from "./round.ts";
+import { lastSentOf, type PlanContext, pageOf } from "./round.ts";
+import { roundOf } from "./round-start.ts";
 import { stageIndexOf } from "./stage-ids.ts";
 
 export interface Ongoing {
@@ -68,7 +69,7 @@ export function ongoingOf(
     // timers. See `followRefiring` and `followRelapse`.
     const beganMs = Math.min(...records.flatMap(({ escalation }) => escalation?.sinceMs ?? []));
     for (const record of records)
-      add(record, storedSince(order, record, Math.max(roundMs, beganMs)));
+      add(record, storedSince(context, order, record, Math.max(roundMs, beganMs)));
   }
   let beganMs = Number.POSITIVE_INFINITY;
   for (const { open } of groups.values()) beganMs = Math.min(beganMs, open?.firstMs ?? beganMs);
@@ -79,7 +80,8 @@ export function ongoingOf(
     // The cached progress may lack the alert's own page.
     const page = pageOf(context, record, roundMs);
     add(record, page);
-    if (page !== undefined && record.isNotified) add(record, storedSince(order, record, sinceMs));
+    if (page !== undefined && record.isNotified)
+      add(record, storedSince(context, order, record, sinceMs));
   }
   const { hasFiring = true, isLeftOpen = false } = groups.get(own) ?? {};
   return { pages, isEnding: !hasFiring && (pages.has(own) || isLeftOpen) };
@@ -168,12 +170,12 @@ function readProgress(
     // A page from before the end of an acknowledgement or a silence starts no wait.
     const mayBeOutdated =
       answeredMs(record) > 0 || silenceEndMs > (record.sent?.page?.firstMs ?? 0);
-    const roundMs = mayBeOutdated ? roundStartMs(context, record, order) : order.sinceMs;
+    const roundMs = mayBeOutdated ? roundOf(context, record, order).startMs : order.sinceMs;
     // An incident that was acknowledged would ring again, before its turn.
     progress.isLeftOpen ||=
       answeredMs(record) === 0 && isFallbackBefore(roundMs, record) && !isPaused(context, record);
     const own = pageOf(context, record, Math.max(roundMs, answeredMs(record)));
-    const page = own && furtherOf(order, own, storedSince(order, record, sinceMs));
+    const page = own && furtherOf(order, own, storedSince(context, order, record, sinceMs));
     if (page === undefined || furtherOf(order, progress.open, page) !== page) continue;
     if (!isPaused(context, record)) progress.open = page;
     else if (page.firstMs > (progress.paused?.firstMs ?? 0)) progress.paused = page;
@@ -202,17 +204,19 @@ export function isPaused(context: PlanContext, record: LogRecord): boolean {
 
 /** Returns the furthest of the pages that the record stores, if it is not older than `sinceMs`. */
 function storedSince(
+  context: PlanContext,
   order: EscalationOrder,
-  { sent }: LogRecord,
+  record: LogRecord,
   sinceMs: number,
 ): FirstPage | undefined {
+  const sent = lastSentOf(context, record);
   const recent = (page: FirstPage | undefined) =>
     page && page.firstMs >= sinceMs ? page : undefined;
   return furtherOf(order, recent(sent?.page), recent(sent?.page?.ongoing));
 }
 
 /** Returns the page of the later stage, or else the earlier page. */
-function furtherOf(
+export function furtherOf(
   { stages }: EscalationOrder,
   a: FirstPage | undefined,
   b: FirstPage | undefined,

@@ -9,7 +9,8 @@ import type { PassedPerson } from "#alert/handlers/handler.ts";
 import { CONTACT_FAILING_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { isAssigneeOnDuty, planOf } from "./plan.ts";
-import { isUndelivered, type PlanContext, pageOf, roundStartMs } from "./round.ts";
+import { isUndelivered, type PlanContext, pageOf } from "./round.ts";
+import { roundOf } from "./round-start.ts";
 import { stageIndexOf } from "./stage-ids.ts";
 
 /** Returns the ID of the stage for which a page would be sent now. */
@@ -26,7 +27,7 @@ export function passedOver(
 ): readonly PassedPerson[] {
   const { id, log, topic } = record;
   const order = position.chain.orderAt(context.clock.now().ms);
-  const roundMs = roundStartMs(context, record, order);
+  const roundMs = roundOf(context, record, order).startMs;
   const pagedMs = (one: LogRecord): number | undefined =>
     one.isNotified && !one.hasSendFailed && !isUndelivered(context, one)
       ? pageOf(context, one, roundMs)?.firstMs

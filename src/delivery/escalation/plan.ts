@@ -6,11 +6,12 @@
  */
 
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation/escalation-policy.ts";
+import type { Round } from "#alert/escalation/round.ts";
 import type { FirstPage, SentPage } from "#ownership/contract.ts";
 import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
-import { type Ongoing, ongoingOf } from "./ongoing.ts";
+import { furtherOf, type Ongoing, ongoingOf } from "./ongoing.ts";
 import { pageRepeatMs } from "./page-repeats.ts";
 import {
   type EscalationFacts,
@@ -19,15 +20,8 @@ import {
   type PlannedPages,
   planPages,
 } from "./planned-pages.ts";
-import {
-  isUndelivered,
-  type PlanContext,
-  pageOf,
-  recordsIn,
-  restartedDelayEndMs,
-  roundStartMs,
-  unlessFuture,
-} from "./round.ts";
+import { isUndelivered, type PlanContext, pageOf, recordsIn, unlessFuture } from "./round.ts";
+import { roundOf } from "./round-start.ts";
 import { stageIndexOf } from "./stage-ids.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -87,7 +81,8 @@ function startOf({ escalation, event }: LogRecord, handler: ActiveHandler, nowMs
 class OnCallPlan implements Plan {
   readonly #context: PlanContext;
   readonly #record: LogRecord;
-  readonly #round: Round & { readonly order: EscalationOrder };
+  readonly #round: Inputs & { readonly order: EscalationOrder };
+  readonly #stored: Round;
   readonly #own: Progress;
   /** When the alert's own escalation reaches this contact method. */
   readonly #ownAtMs: number;
@@ -97,13 +92,17 @@ class OnCallPlan implements Plan {
   #knownIncident: IncidentProgress | undefined;
 
   constructor(context: PlanContext, record: LogRecord, position: OnCallPosition, timerMs: number) {
-    const order = position.chain.orderAt(context.clock.now().ms);
+    const nowMs = context.clock.now().ms;
+    const order = position.chain.orderAt(nowMs);
     const records = recordsIn(context, record, order.steps);
-    const roundMs = roundStartMs(context, record, order, records);
+    this.#stored = roundOf(context, record, order, records);
+    const { delayFromMs, startMs: roundMs } = this.#stored;
     this.#context = context;
     this.#record = record;
     const atLevelSinceMs = atLevelSince(context, record, order);
-    const startMs = Math.max(timerMs, roundMs, restartedDelayEndMs(context, record, records));
+    const afterMs = record.log.handler?.escalation?.afterMs() ?? 0;
+    const delayEndMs = afterMs && delayFromMs && delayFromMs + afterMs;
+    const startMs = Math.max(timerMs, Math.min(roundMs, nowMs), delayEndMs);
     this.#round = { order, records, roundMs, startMs, atLevelSinceMs };
     this.#own = progressOf(context, record, this.#round, (one) => pageOf(context, one, roundMs));
     this.#ownAtMs = firstDueMs(context, record, this.#own);
@@ -169,7 +168,7 @@ class OnCallPlan implements Plan {
 
   sentPageAt(atMs: number): SentPage {
     const { id, topic } = this.#record;
-    const { order, roundMs } = this.#round;
+    const { order } = this.#round;
     const isOfStep = !this.#isAssignee && this.#context.acks.of(topic, id) === undefined;
     const { isEnding, progress } = this.#incident;
     // Keeping a fallback's incident open in a new round must not skip the steps before it.
@@ -177,12 +176,11 @@ class OnCallPlan implements Plan {
     const shared = pageAfter(progress, order, atMs, isOfStep && !isOutOfTurn);
     // A page that only the incident has made due does not advance the alert's own escalation.
     const isAhead = this.#ownAtMs > atMs && this.#joinsAtMs <= atMs;
-    const { firstMs, stage } = pageAfter(this.#own, order, atMs, isOfStep && !isAhead);
+    const own = pageAfter(this.#own, order, atMs, isOfStep && !isAhead);
+    // If the method has had this round's page, a later loop of the incident is the alert's too.
+    const { firstMs, stage } = this.#hasPage ? (furtherOf(order, own, shared) ?? own) : own;
     const ongoing = shared.firstMs === firstMs && shared.stage === stage ? undefined : shared;
-    // The time of a handoff is not stored, because an edit of the schedule can change it.
-    const storedMs = roundMs > order.sinceMs ? roundMs : 0;
-    // The round may have begun on a member whose clock is ahead, and this page still belongs to it.
-    return { roundMs: storedMs, firstMs: Math.max(firstMs, storedMs), stage, ongoing };
+    return { round: this.#stored, firstMs, stage, ongoing };
   }
 
   /** Without steps or loops, a contact method gets only one page in each round. */
@@ -210,7 +208,7 @@ interface IncidentProgress extends Pick<Ongoing, "isEnding"> {
   readonly progress: Progress;
 }
 
-interface Round {
+interface Inputs {
   readonly order: Pick<EscalationFacts, "isCounted" | "stages">;
   readonly records: readonly LogRecord[];
   readonly roundMs: number;
@@ -235,7 +233,7 @@ function atLevelSince(
  * An alert that has only just fired, or risen to the method's `levels`, gets its `group_wait` even if
  * a step is due. There is no wait if it has returned before the step, and before its recovery was sent.
  */
-function groupWaitEndMs(step: PlannedPage, own: LogRecord, round: Round): number {
+function groupWaitEndMs(step: PlannedPage, own: LogRecord, round: Inputs): number {
   const sinceMs = round.atLevelSinceMs ?? own.escalation?.sinceMs ?? 0;
   const hasKeptAlert = ({ isNotified, sent }: LogRecord): boolean =>
     isNotified && sent !== undefined && sent.level >= own.latest.level && sent.atMs < sinceMs;
@@ -247,7 +245,7 @@ function groupWaitEndMs(step: PlannedPage, own: LogRecord, round: Round): number
  * Postpones the step of a method with `levels` to the end of its `group_wait`. A step that was already
  * due when that wait began is queued at once, and waits in its group.
  */
-function afterGroupWait(page: PlannedPage, record: LogRecord, round: Round): PlannedPage {
+function afterGroupWait(page: PlannedPage, record: LogRecord, round: Inputs): PlannedPage {
   if (page.atMs <= (round.atLevelSinceMs ?? NEVER) || !isEscalated(page)) return page;
   return { ...page, atMs: Math.max(page.atMs, groupWaitEndMs(page, record, round)) };
 }
@@ -260,7 +258,7 @@ interface Progress extends PlannedPages {
 function progressOf(
   context: PlanContext,
   own: LogRecord,
-  round: Round,
+  round: Inputs,
   pageAt: (record: LogRecord) => FirstPage | undefined,
 ): Progress {
   const { order, records, startMs } = round;
@@ -289,7 +287,7 @@ function progressOf(
 function factsOf(
   context: PlanContext,
   record: LogRecord,
-  { order, roundMs }: Round,
+  { order, roundMs }: Inputs,
   page: FirstPage | undefined,
 ): MethodFacts {
   const { escalation, failure: retry, isNotified } = record;

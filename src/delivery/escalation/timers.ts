@@ -16,7 +16,7 @@ import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { DeliveryContext } from "../context.ts";
-import { AT_ONCE, type LogRecord, MOVED, withTimes } from "../log/record.ts";
+import { AT_ONCE, type LogRecord, withTimes } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
 import { isPaused } from "./ongoing.ts";
 
@@ -40,7 +40,8 @@ export function startEscalation(
   const passedMs = event.caughtUpFor ? headStartMs(context, log.handler, event) : firedForMs;
   const began = event.expiry?.isAfterHold ? event.time : (isOnCall && relapse) || since;
   // Old data must not count as an alert that returns, because that would skip `after`.
-  if (isRewritten || event.caughtUpFor) forgetKeptPage(record);
+  if ((isRewritten || event.caughtUpFor) && sent?.level === OK)
+    record.sent = { ...sent, page: undefined };
   record.escalation = {
     sinceMs: receivedMs - passedMs,
     // The receiver's notification is from an earlier incident, or from before the relapse.
@@ -82,21 +83,19 @@ function hasRelapsed(
 }
 
 /**
- * Returns when the alert's timer began before an edit, or Infinity. A person whom the edit adds, or
- * whose receiver it renames, takes over that timer, so that `after` does not begin again.
+ * Returns when the alert's timer began before an edit, or Infinity. A person or an address that
+ * the edit adds takes over that timer, so that `after` does not begin again.
  */
 export function sinceBeforeEdit(
   { records }: DeliveryContext,
   own: LogRecord,
   state: EventState,
 ): number {
-  const line = own.log.handler?.escalation?.onCall?.id;
+  const line = own.log.contact?.escalation;
   const began = state.incident?.relapse ?? firingSince(state);
   let sinceMs = Number.POSITIVE_INFINITY;
   for (const log of line === undefined ? [] : records.of(own.topic)) {
-    const isPredecessor = log.handler
-      ? log.handler.escalation?.onCall?.id === line
-      : log.previous?.escalation?.onCall !== undefined;
+    const isPredecessor = log.contact?.escalation === line;
     const { escalation, event } = (isPredecessor && log.records.get(own.id)) || {};
     if (escalation === undefined || escalation.sinceMs === AT_ONCE) continue;
     if (event !== undefined && !isLater(began, event.time))
@@ -158,15 +157,6 @@ export function noteQueued({ clock }: DeliveryContext, record: LogRecord): void 
   const sinceMs = clock.now().ms;
   const leavesAtMs = log.handler.groups?.sendsAtMs(record, sinceMs) ?? sinceMs;
   escalation.queued = { sinceMs, leavesAtMs };
-}
-
-/** Makes a resolved alert's next escalation begin anew. Returns false if nothing has changed. */
-export function forgetKeptPage(record: LogRecord): boolean {
-  const { sent } = record;
-  // A page that has moved to a former address looks like a recovery, but its alert has not resolved.
-  if (sent?.level !== OK || sent.page === undefined || sent.receiver === MOVED) return false;
-  record.sent = { ...sent, page: undefined };
-  return true;
 }
 
 /**

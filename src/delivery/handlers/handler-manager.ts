@@ -9,6 +9,7 @@ import { type DisabledServices, sectionOf } from "#alert/handlers/disabled-servi
 import { globalHandlers, globalOptionsOf } from "#alert/handlers/global-handlers.ts";
 import type { HandlerServices, HandlerSpec } from "#alert/handlers/handler.ts";
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handlers/handler-kinds.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
 import { tinyDuration } from "#alert/options/options.ts";
 import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
@@ -17,7 +18,9 @@ import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { HandlerTable } from "#topics/ports.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { DeliveryComponents } from "../dispatch/components.ts";
+import type { HandlerLog } from "../log/handler-log.ts";
 import { OnCallHandlers } from "../oncall/oncall-handlers.ts";
+import { sharedKeyOf } from "../oncall/previous-release.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { Attaching } from "../receivers/handler-registry.ts";
 import { inlineId } from "../receivers/inline-handler-ids.ts";
@@ -58,8 +61,7 @@ export class HandlerManager implements HandlerTable {
       clock,
       log,
       check: (spec) => deps.kinds.check(spec),
-      attach: (spec, checked, waiting = []) =>
-        deps.dispatcher.transfer(this.#attach(spec, checked), waiting),
+      attach: (spec, checked) => void this.#attach(spec, checked),
       detach: (topic, id) => this.#detach(topic, id),
       find: (topic, id) => registry.find(topic, id),
     };
@@ -74,6 +76,7 @@ export class HandlerManager implements HandlerTable {
       reconsider,
       records,
       routing: () => context.routing,
+      isUpgraded: () => context.others.isUpgraded(),
       manualPages: () =>
         (context.topics.events(PAGES_TOPIC, OK) ?? []).filter(
           ({ id, level }) =>
@@ -131,10 +134,20 @@ export class HandlerManager implements HandlerTable {
     const waiting = previous?.release() ?? [];
     if (previous !== undefined) lifecycle.detached(previous);
     registry.detach(spec.topic, spec.id);
-    const handler = registry.attach(spec, checked, kept);
+    const log = this.#logOf(spec, checked);
+    const handler = registry.attach(spec, checked, log, kept);
     lifecycle.attached(handler);
-    this.#deps.dispatcher.transfer(handler, waiting);
+    this.#deps.dispatcher.transfer(handler, [...log.waiting.splice(0), ...waiting]);
     return handler;
+  }
+
+  #logOf(spec: HandlerSpec, checked: Checked): HandlerLog {
+    const { others, records } = this.#context;
+    const { id, topic } = spec;
+    if (!checked.ok || checked.handler.contact === undefined) return records.open(topic, id);
+    const deps = { ...this.attaching, records, isUpgraded: () => others.isUpgraded() };
+    const key = sharedKeyOf(deps, spec, checked.handler);
+    return this.#deps.lifecycle.reopen(topic, key, id, checked.handler.contact.key);
   }
 
   #detach(topic: string, id: string): void {
@@ -142,10 +155,20 @@ export class HandlerManager implements HandlerTable {
     const { lifecycle } = this.#deps;
     const handler = registry.find(topic, id);
     if (handler === undefined) return;
+    const { log } = handler;
+    if (log.contact !== undefined) {
+      // An edit detaches all contacts of an escalation, and attaches most of them again at once.
+      log.waiting.push(...handler.release());
+      queueMicrotask(() => {
+        lifecycle.retire(log);
+        for (const one of log.waiting.splice(0)) one.ended(SENT, "left out");
+      });
+    }
     // The detached handler still drains its queue, using the current records.
     registry.detach(topic, id);
     lifecycle.detached(handler);
     lifecycle.deleted(handler);
+    if (log.contact !== undefined) this.#context.records.markFormer(log);
   }
 
   /** Called when these configuration sections change, which may make a service available. */

@@ -7,7 +7,7 @@
 
 import { OK } from "#alert/level.ts";
 import type { Sent } from "#ownership/contract.ts";
-import { type LogRecord, MOVED } from "./record.ts";
+import type { LogRecord } from "./record.ts";
 
 export type Displaced = Pick<Sent, "receiver" | "atMs">;
 
@@ -21,9 +21,9 @@ export const NO_RECEIVER = "none";
 export function displacedBy(next: Sent, record: LogRecord, nowMs: number): readonly Displaced[] {
   const { inFlight, isSending, isUnsure, log, sent } = record;
   const { definition } = log;
-  // Routes have their own rules for edits.
-  if (!definition || log.isFormer || !next.receiver) return [];
-  const keyOf = ({ receiver }: Sent): string => (receiver !== MOVED && receiver) || definition.key;
+  // Routes have their own rules for edits, and a contact's log has only one address.
+  if (!definition || log.isFormer || log.contact || !next.receiver) return [];
+  const keyOf = ({ receiver }: Sent): string => receiver || definition.key;
   const open: Displaced[] = [];
   if (sent && sent.level !== OK) {
     // A request in flight may repeat the level. A stored completion has no receiver and no time.

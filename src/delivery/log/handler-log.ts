@@ -1,15 +1,22 @@
 /** The records of one handler. They outlive the handler's definition, which may be replaced. */
 
+import { type ContactKey, decodeContactKey } from "#alert/handlers/contact-key.ts";
 import { FORMER_PREFIX } from "#alert/handlers/receiver-name.ts";
 import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { FormerReceiver } from "../receivers/former-receiver.ts";
+import type { Notification } from "../receivers/notification.ts";
 import type { LogRecord } from "./record.ts";
 
 export class HandlerLog {
   readonly topic: string;
-  readonly id: string;
+  /** The records are stored and replicated under it. For most handlers, it is their ID. */
+  readonly key: string;
+  /** The handler's ID, which the API shows. For a contact, it changes with edits. */
+  id: string;
+  /** Set for a contact method or a fallback of an escalation. */
+  contact: ContactKey | undefined;
   /** By alert ID. */
   readonly records = new Map<string, LogRecord>();
   /** Absent while the handler is deleted or its task is stopped. */
@@ -18,6 +25,8 @@ export class HandlerLog {
   previous: ActiveHandler | undefined = undefined;
   /** The newest definition that could run, if its receiver needs recoveries after an edit. */
   definition: StoredDefinition | undefined = undefined;
+  /** The notifications that a contact's detached handler had not started. */
+  readonly waiting: Notification[] = [];
   /** Set in the log of a former receiver. */
   former: FormerReceiver | undefined = undefined;
   /** After a rename, events may still be in flight under the former names. */
@@ -30,9 +39,11 @@ export class HandlerLog {
   activatedMs = 0;
   deletedAtMs: number | undefined = undefined;
 
-  constructor(topic: string, id: string) {
+  constructor(topic: string, key: string) {
     this.topic = topic;
-    this.id = id;
+    this.key = key;
+    this.id = key;
+    this.contact = decodeContactKey(key);
   }
 
   /** A crash can fall between the deletion of a topic handler and the write of `deletedAtMs`. */
@@ -62,6 +73,11 @@ export class HandlerLog {
     const { movedTo } = this;
     if (movedTo !== undefined) movedTo.movedFrom = movedTo.movedFrom.filter((log) => log !== this);
     this.movedTo = undefined;
+  }
+
+  /** See `retired-contacts.ts`. */
+  get isRetired(): boolean {
+    return this.id !== this.key && this.isFormer;
   }
 
   get isFormer(): boolean {

@@ -6,6 +6,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
+import { encodeRound, FIRST_ROUND, RoundSchema } from "#alert/escalation/round.ts";
 import { assigneeOf, isReminder } from "#alert/events/event-kinds.ts";
 import { isLater } from "#alert/events/incident.ts";
 import { StoredDefinitionSchema } from "#alert/handlers/stored-definition.ts";
@@ -46,17 +47,26 @@ const RecordRow = Type.Object({
   groupId: Type.Optional(Text),
   /** This member's last request; see `RequestRow`. */
   request: Type.Optional(Unknown),
+  round: Type.Optional(Unknown),
   displaced: Type.Optional(Type.Array(Type.Object({ receiver: Text, atMs: Count }))),
 });
 type RecordRow = Static<typeof RecordRow>;
 
 const readRow = decoder(RecordRow);
+const readRound = decoder(RoundSchema);
 
 /** Decodes all parts of a row, so that the store notices damage in any of them. */
 function readRecord(text: string, key = "") {
   const row = readRow(JSON.parse(text));
   const request = row.request === undefined ? undefined : readRequest(row.request);
-  return { row, request, entry: readLogEntry(row.entry), key: readRecordKey(JSON.parse(key)) };
+  const round = row.round === undefined ? FIRST_ROUND : readRound(row.round);
+  return {
+    row,
+    request,
+    round,
+    entry: readLogEntry(row.entry),
+    key: readRecordKey(JSON.parse(key)),
+  };
 }
 
 /** Key: `[topic, handler, alert ID]` as JSON. */
@@ -116,12 +126,12 @@ export function removeRecord(record: LogRecord): readonly Write[] {
 }
 
 function keyOf({ id, log }: LogRecord): string {
-  return JSON.stringify([log.topic, log.id, id]);
+  return JSON.stringify([log.topic, log.key, id]);
 }
 
 export function handlerWrite(log: HandlerLog, what: "put" | "remove"): Write {
   const { definition, deletedAtMs, sinceMs } = log;
-  const key = JSON.stringify([log.topic, log.id]);
+  const key = JSON.stringify([log.topic, log.key]);
   if (what === "remove" || (sinceMs ?? definition) === undefined) {
     return remove(notificationHandlers, key);
   }
@@ -140,6 +150,7 @@ function recordRow(record: LogRecord): RecordRow {
   const page = record.isNotified ? record.sent?.page : undefined;
   if (page !== undefined && Math.round(page.firstMs) <= AT_ONCE) row.atOnce = true;
   if (record.reassigned !== "no") row.reassigned = record.reassigned;
+  if (record.round !== FIRST_ROUND) row.round = encodeRound(record.round);
   if (record.ackBy !== undefined) row.ackBy = record.ackBy;
   if (record.groupId !== undefined) row.groupId = record.groupId;
   const request = record.inFlight ?? record.ownRequest;
@@ -163,7 +174,7 @@ function deferredRow(record: LogRecord): DeferredEvent | undefined {
   const isSure = !record.isUnsure && !record.isSending && !isRecovery;
   return {
     event,
-    handler: log.id,
+    handler: log.key,
     lastSentLevel: isSure ? record.decided.level : undefined,
     since,
   };
@@ -177,7 +188,7 @@ function escalationRow(record: LogRecord): DeferredEvent | undefined {
   const doubt = record.isUnsure || record.isSending ? INFO : OK;
   return {
     event,
-    handler: record.log.id,
+    handler: record.log.key,
     lastSentLevel: isNotified ? sent.worst : doubt,
     since: Math.max(0, Math.round(escalation.sinceMs)),
     lastSentAt: isNotified && !escalation.isRestarted ? sent.atMs : undefined,
@@ -189,7 +200,7 @@ function refreshRow({ refresh, log }: LogRecord): DeferredEvent | undefined {
   return (
     refresh && {
       event: refresh.event,
-      handler: log.id,
+      handler: log.key,
       lastSentLevel: refresh.event.level,
       since: 0,
     }
@@ -215,18 +226,19 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted, definition });
   }
   const records = store.table({ ...notificationLog, encode: String, decode: readRecord });
-  for (const [, { entry, key, request, row }] of records.entries()) {
+  for (const [, { entry, key, request, round, row }] of records.entries()) {
     const record = recordOf(key.topic, key.handler, key.id, notificationLog);
     Object.assign(record, entry);
     record.isUnsure = row.unsure === true;
     record.pending = row.queued === true ? "queued" : "no";
     record.reassigned = row.reassigned ?? "no";
     record.ackBy = row.ackBy;
+    record.round = round;
     record.groupId = row.groupId;
     record.displaced = row.displaced;
     if (request !== undefined) loadRequest(record, request);
     if (row.atOnce === true && entry.sent !== undefined)
-      record.sent = { ...entry.sent, page: { roundMs: 0, firstMs: AT_ONCE } };
+      record.sent = { ...entry.sent, page: { round: FIRST_ROUND, firstMs: AT_ONCE } };
     if (row.restarted === true) restarted.push(record);
   }
   const readers = [

@@ -1,5 +1,6 @@
 /** One record of the notification log: what one handler's receiver knows of one alert ID. */
 
+import { FIRST_ROUND, type Round } from "#alert/escalation/round.ts";
 import {
   type AlertEvent,
   BEFORE_ALL,
@@ -63,18 +64,14 @@ export interface Progress {
   submitted: Time;
   /** When the record was first found to be behind the topic's state. Monotonic, ms. */
   behindSince: number | undefined;
+  /** When the alert was last muted or acknowledged, by the wall clock. `Infinity` while it is. */
+  mutedUntilMs: number;
   /** `firstFailedAt` is monotonic, in ms. */
   retry: (Retry & { isRefused: boolean; readonly firstFailedAt: number }) | undefined;
 }
 
 /** The tags of a record that was created from a completion, before its alert was known. */
 export const UNKNOWN_TAGS: AlertEvent["tags"] = {};
-
-/**
- * Replaces the receiver key of an entry that was moved between contact methods. The earlier
- * completions of its handler ID are about another address.
- */
-export const MOVED = "moved";
 
 const NOTHING_DECIDED: EventPosition = { time: BEFORE_ALL, level: OK };
 
@@ -107,6 +104,8 @@ export class LogRecord {
   /** True if the wait began with an unreachable receiver. It is not stored. */
   isRetried = false;
   escalation: Escalation | undefined = undefined;
+  /** For a contact. It outlasts a recovery, because the alert may return. */
+  round: Round = FIRST_ROUND;
   /**
    * `sent` means that the recovery is sent whatever `match` says, because the alert was reassigned
    * to the handler, or sent before an edit of `match`.
@@ -114,7 +113,7 @@ export class LogRecord {
   reassigned: "no" | "due" | "sent" = "no";
   /** The user whose acknowledgement the receiver has yet to get. */
   ackBy: string | undefined = undefined;
-  /** For a stranded incident: the ID of the group message that had the alert. */
+  /** The ID of the group message that had the alert, if an edit has changed the group's ID. */
   groupId: string | undefined = undefined;
   /** For receivers that expire alerts: the event that they hold, and when to send it again. */
   refresh: { readonly event: OriginalEvent; readonly atMs: number } | undefined = undefined;
@@ -152,6 +151,11 @@ export class LogRecord {
   /** The receiver may show the alert. A request with an unknown outcome counts as delivered. */
   get isOpen(): boolean {
     return this.sentLevel !== OK || this.isUnsure || this.isSending;
+  }
+
+  /** True if an address that is no longer in use shows the alert. */
+  get isLeftAtRetired(): boolean {
+    return this.log.isRetired && this.sentLevel !== OK;
   }
 
   get isRemoved(): boolean {
@@ -198,6 +202,7 @@ export class LogRecord {
       idleRounds: 0,
       submitted: BEFORE_ALL,
       behindSince: undefined,
+      mutedUntilMs: 0,
       retry: undefined,
     };
     return this.#progress;
@@ -317,6 +322,7 @@ export class LogRecord {
     this.reassigned = "no";
     this.ackBy = undefined;
     this.refresh = undefined;
+    if (!this.log.isFormer) this.groupId = undefined;
     if (this.event?.level === OK && this.pending === "no") this.event = undefined;
   }
 
@@ -339,8 +345,7 @@ export function withTimes(sent: Sent, convert: (ms: number) => number): Sent {
   const atMs = convert(sent.atMs);
   if (page === undefined) return { ...sent, atMs };
   const ongoing = page.ongoing && { ...page.ongoing, firstMs: convert(page.ongoing.firstMs) };
-  const roundMs = page.roundMs && convert(page.roundMs);
-  return { ...sent, atMs, page: { ...page, firstMs: convert(page.firstMs), roundMs, ongoing } };
+  return { ...sent, atMs, page: { ...page, firstMs: convert(page.firstMs), ongoing } };
 }
 
 export function positionOf({ time, level }: EventPosition): EventPosition {

@@ -4,6 +4,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
+import { FIRST_ROUND } from "#alert/escalation/round.ts";
 import { Count, decoder, Unknown } from "#lib/decoder.ts";
 import type { DeferredEvent, Sent } from "#ownership/contract.ts";
 import { encodeLogEntry, readLogEntry } from "#ownership/protocol/log-entry.ts";
@@ -46,7 +47,7 @@ function completeRow(text: string, timer: DeferredEvent | undefined): string {
   // A later `begun` belongs to a page that was still queued.
   if (sent !== undefined && sent.page === undefined && begun !== undefined && begun <= sent.atMs) {
     if (begun === 0) row["atOnce"] = true;
-    else sent = { ...sent, page: { roundMs: 0, firstMs: begun } };
+    else sent = { ...sent, page: { round: FIRST_ROUND, firstMs: begun } };
   }
   if (sent !== stored.sent) row["entry"] = encodeLogEntry({ ...stored, sent });
   return JSON.stringify({ ...row, begun: undefined });

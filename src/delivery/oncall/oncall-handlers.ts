@@ -15,6 +15,7 @@ import {
   type RaisedEvent,
   RULES_TOPIC,
 } from "#alert/events/event.ts";
+import { addressOf, BY_NAME, hashAddress } from "#alert/handlers/contact-key.ts";
 import { type HandlerSpec, type OnCall, sendingOf } from "#alert/handlers/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handlers/handler-kinds.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
@@ -34,6 +35,7 @@ import type {
 } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
 import { isForLevel } from "../escalation/planned-pages.ts";
+import type { HandlerLog } from "../log/handler-log.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import type { Attaching } from "../receivers/handler-registry.ts";
 import { Bundles } from "./bundles.ts";
@@ -47,14 +49,10 @@ export interface OnCallHandlersDeps extends Attaching {
   reconsider(topic: string): void;
   /** The manual pages that are firing, or may still need a recovery. */
   manualPages(): readonly EventState[];
+  /** See `previous-release.ts`. */
+  isUpgraded(): boolean;
   routing(): Pick<Routing, "attachRotas" | "isRouted">;
 }
-
-/**
- * The ID of a topic's implicit on-call handler, which has no rota and matches no alert. It reaches
- * the people to whom an alert was reassigned, if no other handler of the topic does.
- */
-export const BY_NAME = "@";
 
 /** One of the handlers that an `oncall` handler expands to. */
 interface Part {
@@ -89,6 +87,7 @@ export class OnCallHandlers {
   readonly #checked = new WeakMap<ContactMethod, { key: string; result: Checked }>();
   readonly #listeners: (() => void)[] = [];
   #directory: Directory = NOBODY;
+  #wasUpgraded = true;
 
   constructor(deps: OnCallHandlersDeps) {
     this.#deps = deps;
@@ -106,11 +105,22 @@ export class OnCallHandlers {
       if (!isPlanned) this.#deps.clock.after(0, syncAll);
       isPlanned = true;
     });
-    for (const { id, topic } of this.#deps.records.all()) {
-      if (personByName(id) !== undefined) this.#byName(topic);
-    }
+    for (const log of this.#deps.records.all()) if (assigneeOf(log)) this.#byName(log.topic);
     syncAll();
     this.preparePages();
+  }
+
+  /** Attaches all contacts again when the last member is upgraded, or one is rolled back. */
+  followUpgrade(): void {
+    if (this.#wasUpgraded === this.#deps.isUpgraded()) return;
+    this.#wasUpgraded = !this.#wasUpgraded;
+    for (const [topic, handlers] of this.#topics) {
+      for (const defined of handlers.values()) {
+        for (const id of defined.parts.keys()) this.#deps.detach(topic, id);
+        defined.parts = new Map();
+      }
+      this.#syncAll(topic, [...handlers.values()]);
+    }
   }
 
   /** Adds the steps of its receiver to a manual page. */
@@ -335,15 +345,16 @@ export class OnCallHandlers {
 
   /** Syncs the expanded handlers with the current people. `named` adds a person to `BY_NAME`. */
   #sync(defined: Defined, named?: string): void {
-    const { attach, detach, find } = this.#deps;
+    const { attach, detach } = this.#deps;
     const { topic } = defined.spec;
     const { ids, last, rotas } = this.#fallbacksOf(defined);
     defined.fallsBackTo = ids;
     const parts = new Map<string, Part>();
     const people = new Map<string, Contact>();
     for (const { id: person, ways } of this.#peopleOf(defined, rotas, named)) {
+      const uses = new Map<string, number>();
       const methods = ways.flatMap((method, at): StepMethod[] => {
-        const part = this.#partOf(defined, person, method, at);
+        const part = this.#partOf(defined, person, method, at, uses);
         if (part === undefined) return [];
         parts.set(part.spec.id, part);
         return [{ handler: part.spec.id, afterMs: method.afterMs, levels: method.levels }];
@@ -357,13 +368,9 @@ export class OnCallHandlers {
     defined.chain.define({ policies: rotas, people, fallback });
     const before = defined.parts;
     defined.parts = parts;
-    // A page that has not left yet goes to a corrected address, and not to the old one.
-    const added = [...parts].flatMap(([id, part]) =>
-      before.get(id) === part ? [] : { ...part, waiting: find(topic, id)?.release() },
-    );
     for (const [id, part] of before) if (parts.get(id) !== part) detach(topic, id);
-    for (const { checked, spec, waiting } of added)
-      attach(spec, { ok: true, handler: checked }, waiting);
+    for (const [id, part] of parts)
+      if (before.get(id) !== part) attach(part.spec, { ok: true, handler: part.checked });
   }
 
   /**
@@ -407,16 +414,21 @@ export class OnCallHandlers {
       return [...ofRotas, ...all.filter(({ id }) => people.includes(id))];
     }
     const logs = [...this.#deps.records.of(spec.topic)].filter(({ records }) => records.size > 0);
-    const wanted = new Set([named, ...logs.map(({ id }) => personByName(id))]);
+    const wanted = new Set([named, ...logs.map(assigneeOf)]);
     return this.#directory.people().filter(({ id }) => wanted.has(id));
   }
 
-  #partOf(defined: Defined, person: string, method: ContactMethod, at: number): Part | undefined {
+  /** `uses` counts the person's addresses so far, because a second call to one number is another page. */
+  #partOf(
+    defined: Defined,
+    person: string,
+    method: ContactMethod,
+    at: number,
+    uses: Map<string, number>,
+  ): Part | undefined {
     const { spec, parts } = defined;
     const { kind, options } = method;
     const id = partId(spec.id, person, at);
-    const known = parts.get(id);
-    if (known?.method !== undefined && isSameAddress(known.method, method)) return known;
     const part: HandlerSpec = { ...spec, id, kind, options };
     const found = this.#check(part, method);
     if (!found.ok) {
@@ -427,8 +439,19 @@ export class OnCallHandlers {
     const group =
       handler.group ??
       this.#bundles.of(encodeJson([person, kind, options]), handler, defined.whole?.group);
+    const destination = addressOf(handler);
+    const use = (uses.get(destination) ?? 0) + 1;
+    uses.set(destination, use);
+    // A receiver that keeps incidents has others for groups than for single alerts.
+    const hasGroupIncidents = Boolean(handler.kind.keepsIncidents && group);
+    const address = `${destination}${hasGroupIncidents ? "+" : ""}${use > 1 ? `~${use}` : ""}`;
+    const known = parts.get(id);
+    const isKnown = known?.method !== undefined && isSameMethod(known.method, method);
+    if (isKnown && known.checked.contact?.key.address === address) return known;
+    const escalation = permanentIdOf(defined);
     const checked = {
       ...handler,
+      contact: { key: { escalation, person, address }, firstId: partId(escalation, person, at) },
       ...this.#escalating(defined, person),
       ...(group && { group }),
       person,
@@ -454,7 +477,14 @@ export class OnCallHandlers {
     const known = parts.get(part.id);
     if (known !== undefined && known.method === undefined) return known;
     const kind = fallbackKind(whole.kind, this.#deps, spec.topic, otherwise);
-    return { spec: part, checked: { ...whole, kind, ...this.#escalating(defined) } };
+    const escalation = permanentIdOf(defined);
+    const key = {
+      escalation,
+      person: "",
+      address: hashAddress(otherwise, whole.group !== undefined),
+    };
+    const contact = { key, firstId: `${escalation}:${otherwise}`, fallback: otherwise };
+    return { spec: part, checked: { ...whole, kind, contact, ...this.#escalating(defined) } };
   }
 
   #escalating(defined: Defined, person?: string) {
@@ -496,7 +526,14 @@ export function personByName(handler: string): string | undefined {
   return handler.startsWith(`${BY_NAME}:`) ? handler.split(":")[1] : undefined;
 }
 
-function isSameAddress(a: ContactMethod, b: ContactMethod): boolean {
+function assigneeOf({ contact, id }: HandlerLog): string | undefined {
+  return contact?.escalation === BY_NAME ? contact.person : personByName(id);
+}
+
+const permanentIdOf = ({ checked, spec }: Defined): string =>
+  checked.routed?.permanentId ?? spec.id;
+
+function isSameMethod(a: ContactMethod, b: ContactMethod): boolean {
   return a === b || (a.kind === b.kind && encodeJson(a.options) === encodeJson(b.options));
 }
 

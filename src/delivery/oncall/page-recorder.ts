@@ -138,8 +138,9 @@ export class PageRecorder {
 
   #lastSent(alert: Alert, handler: string): Sent | undefined {
     const { ownership, records } = this.#context;
-    const own = records.logOf(alert.topic, handler)?.records.get(alert.id)?.sent;
-    const reported = ownership.lastSent(alert, handler)?.entry?.sent;
+    const log = records.logOf(alert.topic, handler);
+    const own = log?.records.get(alert.id)?.sent;
+    const reported = ownership.lastSent(alert, log?.key ?? handler)?.entry?.sent;
     return own === undefined || (reported && isLater(reported.key, own.key)) ? reported : own;
   }
 }

@@ -94,11 +94,6 @@ export class Reachability implements ReceiverNetwork {
     return this.#impaired.size === 0;
   }
 
-  /** True if a receiver may be cut off, and no peer can have passed an event on. */
-  get isWithholding(): boolean {
-    return this.#cutOffMs !== undefined;
-  }
-
   get hasReturned(): boolean {
     return this.#impaired.values().some((host) => host.isCutOff && host.status === "reachable");
   }

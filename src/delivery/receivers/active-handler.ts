@@ -197,6 +197,7 @@ export class ActiveHandler {
       topic,
       // A former receiver closes the groups that it opened under its handler's ID.
       handlerId: spec?.id ?? id,
+      firstId: checked.contact?.firstId ?? spec?.id ?? id,
       wake: deps.wake,
       sending: () => this.#startSending(running),
     });
@@ -244,6 +245,12 @@ export class ActiveHandler {
   /** True for an integration of `alertmanager.yml`. It has no records of single alerts. */
   get sendsRouteGroups(): boolean {
     return this.routed?.groups !== undefined;
+  }
+
+  /** False for messages that only people read, whose IDs therefore do not matter. */
+  get readsKeys(): boolean {
+    const { contact, kind } = this.checked ?? {};
+    return Boolean(kind?.keepsIncidents || kind?.isForPrograms || contact?.fallback);
   }
 
   /** `undefined` if the handler cannot run here. */

@@ -5,6 +5,7 @@
 
 import { type SingleEvent, stateOf } from "#alert/events/event.ts";
 import { recoveryOf } from "#alert/events/synthetic-recovery.ts";
+import { CREDENTIALS } from "#alert/handlers/contact-key.ts";
 import type { Delivery, HandlerSpec } from "#alert/handlers/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
@@ -15,9 +16,6 @@ import type { NotificationLog } from "../log/notification-log.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { HandlerRegistry } from "./handler-registry.ts";
-
-/** Options that authenticate the sender. With new credentials, the receiver is still the same. */
-const CREDENTIALS = ["token", "username", "password"] as const;
 
 interface FormerReceiverDeps {
   readonly clock: Clock;
@@ -50,7 +48,7 @@ export class FormerReceiver {
    */
   precedes({ definition, id }: HandlerLog): boolean {
     const { log, receiverKey } = this.handler;
-    if (log.definition?.key !== receiverKey || log.definition.person !== undefined) return false;
+    if (log.definition?.key !== receiverKey || log.definition.person || log.isRetired) return false;
     return this.#spec.id === id && definition?.key !== receiverKey;
   }
 
@@ -63,18 +61,12 @@ export class FormerReceiver {
     );
   }
 
-  /** True if `successor` has addresses, and this receiver includes each of them. */
-  hasReachedAllOf(successor: ActiveHandler, event: SingleEvent): boolean {
-    const delivery: Delivery = { event, previousLevel: OK };
-    const reached = this.#withCredentialsOf(successor).receivers(delivery);
-    const wanted = successor.receivers(delivery);
-    return wanted.length > 0 && wanted.every((name) => reached.includes(name));
-  }
-
   /** True if no alert has been open at the receiver for a while. */
   isObsolete(): boolean {
     const nowMs = this.#context.clock.monoMs();
-    const isDue = this.handler.log.records.values().some(({ isUnsure }) => isUnsure);
+    const isDue = this.handler.log.records
+      .values()
+      .some((one) => one.isUnsure || one.isLeftAtRetired);
     if (isDue || this.#hasUnmoved()) this.usedAt = nowMs;
     // Another member may get the edit later, and then ask this one for the recoveries.
     return nowMs - this.usedAt >= DELETED_HANDLER_KEPT_MS;
@@ -92,10 +84,22 @@ export class FormerReceiver {
   /** True if a recovery could now close an incident that a current handler has opened. */
   sharesIncident(event: SingleEvent): boolean {
     const { definition, topic } = this.handler.log;
+    if (event.level === OK) return this.#isOpenAtSuccessor(event.id);
     // A person gets no recovery while the alert is firing.
-    if (definition?.person !== undefined) return true;
+    if (definition?.person !== undefined || this.handler.log.isRetired) return true;
     if (definition?.sharesIncidents === true && !this.#hasUnmoved(event.id)) return true;
     return this.isReachedBy(this.#context.registry.of(topic), event);
+  }
+
+  /** The new address gets the recovery first, because the alert may return before that is sent. */
+  #isOpenAtSuccessor(id: string): boolean {
+    const { log } = this.handler;
+    const { records, registry } = this.#context;
+    return registry.of(log.topic).some((one) => {
+      const record = one.log.records.get(id);
+      const isOpen = record !== undefined && record.sentLevel !== OK && !record.failure;
+      return isOpen && records.retiredOf(one.log).includes(log);
+    });
   }
 
   recoveryOf(alert: SingleEvent): Delivery<SingleEvent> {

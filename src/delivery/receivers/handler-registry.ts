@@ -25,7 +25,6 @@ import { type CanConnect, Reachability } from "../queue/reachability.ts";
 import { ReceiverQueues } from "../queue/receiver-queue.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { inlineId } from "./inline-handler-ids.ts";
-import type { Notification } from "./notification.ts";
 import { StoppedTaskHandlers } from "./stopped-task-handlers.ts";
 
 export interface HandlerRegistryDeps {
@@ -53,8 +52,7 @@ export interface Attaching {
   readonly clock: Clock;
   readonly log: Log;
   check(spec: HandlerSpec): Checked;
-  /** The handler takes over the `waiting` notifications of a predecessor. */
-  attach(spec: HandlerSpec, checked: Checked, waiting?: readonly Notification[]): void;
+  attach(spec: HandlerSpec, checked: Checked): void;
   detach(topic: string, id: string): void;
   find(topic: string, id: string): ActiveHandler | undefined;
 }
@@ -124,12 +122,17 @@ export class HandlerRegistry {
   }
 
   /** Attaches a topic handler. One that cannot run here is attached as broken. */
-  attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): ActiveHandler {
+  attach(
+    spec: HandlerSpec,
+    checked: Checked,
+    log: HandlerLog,
+    kept?: Partial<CheckedHandler>,
+  ): ActiveHandler {
     const { topic, id, kind } = spec;
     const identity = { topic, id, kind, spec };
     const handler = checked.ok
-      ? this.#open(identity, checked.handler)
-      : ActiveHandler.broken(identity, this.#deps.records.open(topic, id), checked.error, kept);
+      ? this.#open(identity, checked.handler, log)
+      : ActiveHandler.broken(identity, log, checked.error, kept);
     this.#logBroken(handler);
 
     const others = this.of(topic);
@@ -189,11 +192,10 @@ export class HandlerRegistry {
 
   /** Opens the handler of a former receiver. `find` returns it, but it gets no events. */
   openFormer(
-    topic: string,
-    { key, person }: StoredDefinition,
+    log: HandlerLog,
+    { person }: StoredDefinition,
     spec: HandlerSpec,
   ): ActiveHandler | undefined {
-    const log = this.#deps.records.open(topic, FORMER_PREFIX + key);
     log.handler = this.#openDetached(spec, log, person === undefined ? {} : { person });
     return log.handler;
   }

@@ -85,7 +85,7 @@ export class DeletedAlerts {
     const { state } = row.alert;
     // As in upstream, the first event after a deletion is news to every handler.
     for (const record of event === undefined ? [] : this.#recordsOf(topic, id)) {
-      if (!record.isDeleted || ownership.lastSent({ topic, id }, record.log.id)) continue;
+      if (!record.isDeleted || ownership.lastSent({ topic, id }, record.log.key)) continue;
       record.isUnsure ||= record.isOpen;
       record.decided = { time: BEFORE_ALL, level: event?.level === OK ? record.decided.level : OK };
     }

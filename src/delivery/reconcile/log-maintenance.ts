@@ -69,7 +69,7 @@ export class LogMaintenance {
   learned(key: Parameters<EventSink["learned"]>[0], completion: Completion, isLive: boolean): void {
     const { ownership, records, routing } = this.#context;
     routing.turns?.learned(key, completion, isLive);
-    const log = records.logOf(key.topic, key.handler);
+    const log = records.byKey(key.topic, key.handler);
     const known = records.find(log, key.id);
     if (known !== undefined) {
       this.#deps.reconciler.learned(known, completion, isLive);

@@ -31,7 +31,7 @@ export function reportOutdatedRequest(context: DeliveryContext, record: LogRecor
     ...resendOf(record, event, "event", false),
     unsureAfter: { ms: endedMs, ns: 0 },
   };
-  ownership.resend({ ...event, resend }, log.id, state.time);
+  ownership.resend({ ...event, resend }, log.key, state.time);
 }
 
 /** The data time at which the alert fired or resolved. */

@@ -17,17 +17,17 @@ import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed, type SendReason } from "../decision/due.ts";
 import { explain } from "../decision/explain.ts";
 import { knowsAck, RecordSituation } from "../decision/situation.ts";
+import { storeRound } from "../escalation/round-start.ts";
 import {
   followClock,
   followSilence,
-  forgetKeptPage,
   hasFutureTimes,
   lineOf,
   noteQueued,
 } from "../escalation/timers.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
-import { type LogRecord, MOVED } from "../log/record.ts";
+import type { LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { reportOutdatedRequest } from "./outdated-requests.ts";
 import type { RecordUpdater } from "./record-updater.ts";
@@ -119,7 +119,7 @@ export class Reconciler {
   /** True if a notification is queued or in flight. The record is woken when it ends. */
   isBusy({ id, log, sends }: LogRecord): boolean {
     const isSending = (one: HandlerLog): boolean =>
-      this.#context.ownership.isSending({ topic: one.topic, id }, one.id);
+      this.#context.ownership.isSending({ topic: one.topic, id }, one.key);
     return sends > 0 || isSending(log) || log.movedFrom.some(isSending);
   }
 
@@ -195,6 +195,8 @@ export class Reconciler {
       // When a contact method fails, the next one becomes due.
       this.wakeRota(record);
     }
+    // The others have kept a finished incident in case this method fails.
+    if (end === "done" && record.event?.caughtUpFor) this.wakeRota(record);
     this.#wakeUnlessIdle(record);
   }
 
@@ -238,6 +240,10 @@ export class Reconciler {
     const mayRestart = decision.reason === "notified" && handler.escalation?.onCall !== undefined;
     const isAtRest = decision.action === "nothing" && record.pending === "no" && !mayRestart;
     if (isAtRest && record.knownProgress === undefined && record.deferredAtMs === 0) return false;
+    const isMuted = isPostponed(decision) || decision.reason === "acknowledged";
+    record.progress.mutedUntilMs = isMuted
+      ? Infinity
+      : Math.min(record.progress.mutedUntilMs, situation.nowMs);
     if (this.isBusy(record)) return false;
     const isChange = decision.reason !== record.progress.decision?.reason;
     record.progress.decision = decision;
@@ -296,7 +302,9 @@ export class Reconciler {
     if (record.ackBy !== undefined && knowsAck(this.#context, record)) record.ackBy = undefined;
     if (record.escalation === undefined) return;
     if (followClock(record, clock.now().ms, 0)) records.save(record, "soon");
-    if (handler.escalation?.onCall !== undefined) followSilence(this.#context, record);
+    if (handler.escalation?.onCall === undefined) return;
+    followSilence(this.#context, record);
+    storeRound(this.#context, record);
   }
 
   #submit(
@@ -313,7 +321,7 @@ export class Reconciler {
     if (progress.retry === undefined && record.deferredAtMs > 0)
       record.deferredAtMs = clock.now().ms;
     // The `keep: all` queue skips an event that has a completion, so a repeat has to bypass it.
-    const completion = ownership.lastSent(event, log.id);
+    const completion = ownership.lastSent(event, log.key);
     const isRepeat = isReminder(event) || !isLater(event.time, completion?.time ?? BEFORE_ALL);
     if (log.handler?.keepsAll === true && !isRepeat) {
       const { ordered } = this.#deps;
@@ -329,11 +337,9 @@ export class Reconciler {
     // Key an escalation by the alert's start, because owners may differ on its newest event.
     const state = record.escalation && topics.event(topic, record.id);
     const since = state ? firingSince(state) : event.time;
-    // A moved page has its key from another handler. Peers would ignore a page with an older key.
-    const moved = record.sent?.receiver === MOVED ? record.sent.key : since;
-    const key = [progress.submitted, moved].reduce((a, b) => (isLater(b, a) ? b : a), since);
+    const key = isLater(progress.submitted, since) ? progress.submitted : since;
     const resend = resendOf(record, event, reason, ownership.isHomeOwner(topic));
-    ownership.resend({ ...event, resend }, log.id, key);
+    ownership.resend({ ...event, resend }, log.key, key);
     return true;
   }
 
@@ -555,6 +561,4 @@ export function followDecision(
   if (decision.action === "send" || decision.reason === "after")
     escalation.plannedSinceMs ??= context.clock.now().ms;
   else escalation.plannedSinceMs = undefined;
-  // An alert that returns while it is muted does not continue its earlier escalation.
-  if (isPostponed(decision) && forgetKeptPage(record)) context.records.save(record, "soon");
 }

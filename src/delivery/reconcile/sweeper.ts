@@ -22,7 +22,7 @@ import {
 } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
-import type { ChangedContacts } from "./edits/changed-contacts.ts";
+import { retire } from "./edits/retired-contacts.ts";
 import type { Reconciler } from "./reconciler.ts";
 import type { RecordUpdater } from "./record-updater.ts";
 
@@ -31,7 +31,6 @@ export interface SweeperDeps {
   readonly reconciler: Reconciler;
   /** Removes the log of a deleted handler that was not defined again, or of a former receiver. */
   expire(log: HandlerLog): void;
-  readonly contacts: Pick<ChangedContacts, "release">;
 }
 
 /** The result of a complete sweep. */
@@ -65,6 +64,8 @@ export class Sweeper {
     const { clock } = this.#context;
     this.#openedAt = clock.monoMs();
     this.#cancelSweeps ??= every(clock, SWEEP_INTERVAL_MS, () => void this.sweep());
+    // Their handlers may have gone while this member was down.
+    for (const log of this.#context.records.all()) retire(this.#context, log);
     this.scanAll();
   }
 
@@ -233,8 +234,6 @@ export class Sweeper {
       if (log.previous === undefined && log.records.size === 0) records.removeLog(log);
       return;
     }
-    // The handler may have gone while this member was down.
-    if (!log.isFormer) this.#deps.contacts.release(log);
     if (log.deletedAtMs === undefined) {
       log.deletedAtMs = clock.now().ms;
       records.saveHandler(log);

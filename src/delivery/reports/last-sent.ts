@@ -12,7 +12,7 @@ export function lastSent(
 ): LogRecord["sent"] {
   const record = log.records.get(id);
   if (record?.sent !== undefined) return record.sent;
-  const completion = ownership.lastSent({ topic: log.topic, id }, log.id);
+  const completion = ownership.lastSent({ topic: log.topic, id }, log.key);
   if (completion === undefined || completion.entry !== undefined || record !== undefined)
     return completion?.entry?.sent;
   // The short form means that the event was sent as it was raised.

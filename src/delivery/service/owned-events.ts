@@ -23,6 +23,8 @@ interface OwnedEventsDeps {
   readonly pages: PageRecorder | undefined;
   /** These start once the stored events have been resumed. */
   readonly background: readonly { open(): void }[];
+  /** See `OnCallHandlers`. */
+  followUpgrade(): void;
   /** Called when a user resolves an alert manually. */
   ended(task: string, id: string): void;
 }
@@ -61,8 +63,8 @@ export class OwnedEvents implements EventSink {
     this.#context.topics.sawBegin(topic, id, seen);
   }
 
-  entryIfReplacing({ topic, id }: OwnedEvent, handlerId: string): LogEntry | undefined {
-    const log = this.#context.records.logOf(topic, handlerId);
+  entryIfReplacing({ topic, id }: OwnedEvent, key: string): LogEntry | undefined {
+    const log = this.#context.records.byKey(topic, key);
     const isReplacing = log?.handler?.keepsAll === false && log.handler.escalation === undefined;
     return isReplacing ? log.records.get(id)?.entry() : undefined;
   }
@@ -80,7 +82,8 @@ export class OwnedEvents implements EventSink {
     else this.#deps.maintenance.markUpToDate(event.topic, event);
   }
 
-  send(ticket: number, event: OwnedEvent, handlerId: string, mayBeSent = false): void {
+  send(ticket: number, event: OwnedEvent, key: string, mayBeSent = false): void {
+    const handlerId = this.#context.records.idOf(event.topic, key);
     const kind = this.#withoutRequest(ticket, event, handlerId);
     if (kind) queueMicrotask(() => this.#context.ownership.sendFinished(ticket, { kind }));
     else if (isGroupTurn(event))
@@ -113,7 +116,8 @@ export class OwnedEvents implements EventSink {
     return handler?.connection === "open" ? undefined : handler;
   }
 
-  ended(event: SingleEvent, handlerId: string, end: SendEnd, by?: string): void {
+  ended(event: SingleEvent, key: string, end: SendEnd, by?: string): void {
+    const handlerId = this.#context.records.idOf(event.topic, key);
     const impaired = this.#impaired(event, handlerId);
     if (impaired?.connection === "unreachable")
       impaired.hasFailedEverywhere = end === "failed" || end === "refused";
@@ -123,7 +127,7 @@ export class OwnedEvents implements EventSink {
     }
     if (end === "done") this.#deps.pages?.recordSent(event, handlerId);
     const { dispatcher, ordered, reconciler } = this.#deps.components;
-    const log = this.#context.records.logOf(event.topic, handlerId)?.current;
+    const log = this.#context.records.byKey(event.topic, key)?.current;
     const handler = log?.handler ?? log?.previous;
     if (handler?.keepsAll === true && !isReminder(event)) {
       ordered.ended(event, handler.log.id, end, this.#context.levels.of(event));
@@ -132,7 +136,7 @@ export class OwnedEvents implements EventSink {
     if (record !== undefined) reconciler.ended(record, event, end, by);
     record?.log.former?.ended(record);
     if (end !== "done" || by === undefined) return;
-    const { entry } = this.#context.ownership.lastSent(event, handlerId) ?? {};
+    const { entry } = this.#context.ownership.lastSent(event, key) ?? {};
     const isSent = entry === undefined || (entry.sent && !isLater(event.time, entry.sent.key));
     if (!isSent) {
       dispatcher.leftOutElsewhere(event, handlerId);
@@ -164,6 +168,7 @@ export class OwnedEvents implements EventSink {
   }
 
   ownersChanged(): void {
+    this.#deps.followUpgrade();
     this.#deps.components.sweeper.scanAll();
     if (this.isRecovered) this.#deps.components.ordered.share();
   }
@@ -175,8 +180,8 @@ export class OwnedEvents implements EventSink {
     );
   }
 
-  adoptRate(topic: string, handlerId: string, rate: ReceiverRate): void {
-    this.#context.registry.find(topic, handlerId)?.adoptRate(rate);
+  adoptRate(topic: string, key: string, rate: ReceiverRate): void {
+    this.#context.records.byKey(topic, key)?.handler?.adoptRate(rate);
   }
 
   cancel(ticket: number): void {

@@ -105,6 +105,7 @@ export const slack = defineService({
     channel: inherited.text("Channel or user to notify.", {
       title: "Channel or member ID",
       isDestination: true,
+      canonical: (channel) => channel.replace(/^[@#]/, ""),
     }),
     // If the file sets no username, the webhook's own name is used.
     username: inherited.text("Display name of the sender.", {

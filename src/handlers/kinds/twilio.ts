@@ -66,11 +66,13 @@ const options = {
     secret: true,
     isShown: true,
     isDestination: true,
+    canonical: plainNumber,
   }),
   call: option.text("Phone number to call instead of sending a text message.", {
     title: "Phone number for calls",
     secret: true,
     isDestination: true,
+    canonical: plainNumber,
   }),
   link: option.flag(
     "Include links in text messages. Set this option to false if a carrier filters messages that contain links. Default: true.",

@@ -1,6 +1,7 @@
 /** The wire and disk form of a notification log entry. */
 
 import { type Static, Type } from "@sinclair/typebox";
+import { encodeRound, FIRST_ROUND, type Round, RoundSchema } from "#alert/escalation/round.ts";
 import { BEFORE_ALL } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
@@ -16,7 +17,7 @@ const ITEMS_MAX = 16;
 
 /**
  * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?, follows?,
- * messageId?, attempt?, page?, isNotice?, ackMs?]`. The level field of `key` carries the worst level.
+ * messageId?, attempt?, page?, isNotice?, ackMs?, round?]`. The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntrySchema> {
   const first = stampAt(decided.time, decided.level);
@@ -30,8 +31,9 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
     atMs,
     receiver,
   ];
-  const marks =
-    sent.isNotice || sent.ackMs ? [sent.isNotice ? 1 : 0, whole(sent.ackMs ?? 0)] : undefined;
+  const round = page === undefined || page.round === FIRST_ROUND ? [] : [encodeRound(page.round)];
+  const hasMarks = sent.isNotice || sent.ackMs || round.length > 0;
+  const marks = hasMarks ? [sent.isNotice ? 1 : 0, whole(sent.ackMs ?? 0), ...round] : undefined;
   // `follows` cannot be null on the wire, so `BEFORE_ALL` stands for none.
   if (messageId !== undefined || page !== undefined || marks) {
     items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
@@ -42,10 +44,10 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
   return items;
 }
 
-const NO_PAGE: SentPage = { roundMs: 0, firstMs: 0 };
+const NO_PAGE: SentPage = { round: FIRST_ROUND, firstMs: 0 };
 
-function encodePage({ firstMs, ongoing, roundMs, stage }: SentPage): number[][] {
-  const page = [whole(roundMs), whole(firstMs)];
+function encodePage({ firstMs, ongoing, round, stage }: SentPage): number[][] {
+  const page = [round.startMs, whole(firstMs)];
   if (ongoing !== undefined) page.push(whole(ongoing.firstMs));
   if (ongoing?.stage !== undefined) page.push(ongoing.stage);
   return [encodeAttempt(stage, whole(firstMs)), page];
@@ -64,11 +66,14 @@ const Page = tuple(
 function decodePage(
   attempt: Static<typeof Attempt> | undefined,
   page: Static<typeof Page> | undefined,
+  stored: Round | undefined,
 ): { readonly page?: SentPage } {
   const { roundMs = 0, firstMs = attempt?.atMs, ongoingMs, ongoingStage } = page ?? {};
   if (!firstMs) return {};
   const ongoing = ongoingMs === undefined ? undefined : { firstMs: ongoingMs, stage: ongoingStage };
-  return { page: { roundMs, firstMs, stage: stageOf(attempt), ongoing } };
+  // 1.10.0 stores only the start.
+  const round = stored ?? (roundMs === 0 ? FIRST_ROUND : { ...FIRST_ROUND, startMs: roundMs });
+  return { page: { round, firstMs, stage: stageOf(attempt), ongoing } };
 }
 
 const whole = (ms: number): number => Math.max(0, Math.round(ms));
@@ -94,6 +99,7 @@ const WithSent = convert(
       page: Type.Optional(Page),
       isNotice: Type.Optional(Count),
       ackMs: Type.Optional(Count),
+      round: Type.Optional(RoundSchema),
     },
     ITEMS_MAX,
   ),
@@ -108,6 +114,7 @@ const WithSent = convert(
     page,
     isNotice,
     ackMs,
+    round,
     ...rest
   }): LogEntry => ({
     decided,
@@ -121,7 +128,7 @@ const WithSent = convert(
         ? {}
         : { follows: follows.time }),
       ...(messageId ? { messageId } : {}),
-      ...decodePage(attempt, page),
+      ...decodePage(attempt, page, round),
       ...(ackMs ? { ackMs } : {}),
       ...(isNotice ? { isNotice: true } : {}),
     },

@@ -336,7 +336,7 @@ test("a former receiver gets its recovery even while the alert is inhibited", ()
   expect(reasonOf({ isUnsure: false })).toBe("up-to-date");
   expect(reasonOf({ isSilenced: true })).toBe("silenced");
   expect(reasonOf({ sharesIncident: true })).toBe("shared-incident");
-  expect(reasonOf({ sharesIncident: true, level: OK })).toBe("former-receiver");
+  expect(reasonOf({ sharesIncident: false, level: OK })).toBe("former-receiver");
 });
 
 test("a page outside its route's active hours is postponed, and checked again at the next full minute", () => {

@@ -49,6 +49,7 @@ export class PagedAlert {
     records: {
       of: () => this.logs,
       all: () => this.logs,
+      retiredOf: () => [],
       logOf: (_, id) => this.logs.find((log) => log.id === id),
       save: (record, when) => this.saved.push(`${record.log.id} ${when}`),
       openRecord: (log, id) => log.records.getOrInsert(id, new LogRecord(log, id)),
@@ -77,7 +78,8 @@ export class PagedAlert {
   }
 
   #add(id, escalation) {
-    const log = { id, topic: "t", records: new Map() };
+    const contact = escalation?.onCall && { escalation: escalation.onCall.id, person: id };
+    const log = { id, topic: "t", contact, records: new Map() };
     log.handler = { log, escalation, identity: {} };
     this.logs.push(log);
     this[id] = this.fire(log, "a");

@@ -3,7 +3,7 @@ import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { advanceEscalation, firstDelayMs, headStartMs } from "#delivery/escalation/head-start.ts";
 import { returnNoticeOf } from "#delivery/escalation/return-notice.ts";
 import * as timers from "#delivery/escalation/timers.ts";
-import { AT_ONCE, MOVED } from "#delivery/log/record.ts";
+import { AT_ONCE } from "#delivery/log/record.ts";
 import { followDecision } from "#delivery/reconcile/reconciler.ts";
 import { eventAt, ms, PagedAlert, secondOf, stepOf, time } from "./paged-alert.ts";
 
@@ -51,7 +51,6 @@ test.each([
   [{}, {}, true],
   [{ caughtUpFor: "people" }, {}, false],
   [{ isOverdue: true, dataTime: time(5) }, {}, false],
-  [{ caughtUpFor: "people" }, { receiver: MOVED }, true],
   [{ caughtUpFor: "people" }, { level: CRITICAL }, true],
 ])(
   "pages for a resolved incident do not count for another incident found in late data (case %#)",
@@ -108,12 +107,8 @@ test("a person added to a rota during an incident joins the running escalation's
     a[id].escalation.sinceMs = ms(second);
   a.chris.escalation.sinceMs = AT_ONCE;
   expect([a.anna, a.hook, a.plain].map(taken)).toEqual([-10, Infinity, Infinity]);
-  for (const { log } of [a.zoe, a.hook, a.plain])
-    Object.assign(log, { previous: log.handler, handler: undefined });
-  a.chris.log.handler = undefined;
-  expect([a.anna, a.zoe].map(taken)).toEqual([-20, Infinity]);
-  a.zoe.event = undefined;
-  expect(taken(a.anna)).toBe(-10);
+  a.ben.log.handler = undefined;
+  expect([a.anna, a.zoe].map(taken)).toEqual([-10, -20]);
   a.state.incident = { since: time(0), relapse: time(400) };
   expect(taken(a.anna)).toBe(Infinity);
 });
@@ -165,10 +160,7 @@ test("a page is marked as queued only while it is due", () => {
     });
   decide(10, { action: "send" });
   expect(decide(20, { action: "send" })).toEqual([[10, 10], [10, 15], [], []]);
-  a.page(a.anna, 20, { level: OK });
   expect([decide(30, { action: "wait", reason: "after" }).flat(), a.saved]).toEqual([[], []]);
-  for (const now of [40, 50]) decide(now, { action: "wait", reason: "silenced" });
-  expect([a.anna.sent.page, a.saved]).toEqual([undefined, ["anna soon"]]);
 });
 
 test.each([

@@ -171,6 +171,11 @@ test.each([
     expect(labelsOf(root)).toEqual(["Silence"]);
     await respond(t, "unack");
     await offers(root, "Acknowledge", "Silence", SNOOZE);
+    // Nobody else is left to page, so the person on call is paged again.
+    if (name === "a person") {
+      await until("the second page", () => t.slack.messages.length === 2);
+      return;
+    }
     expect([t.slack.messages, t.slack.edits.length]).toEqual([[root], 2]);
     await respond(t, "ack", { duration: "3s" });
     await until("the expiry", () => t.slack.edits.length >= 4);
@@ -178,8 +183,7 @@ test.each([
       ["Acknowledge", "Silence", SNOOZE],
       false,
     ]);
-    // Only a person on call is paged again.
-    if (name !== "a person") expect(t.slack.messages).toEqual([root]);
+    expect(t.slack.messages).toEqual([root]);
   },
 );
 

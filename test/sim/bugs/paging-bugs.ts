@@ -51,8 +51,8 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   "key-acknowledges-unheard": bug(
     "route=all group=false caller=anna lag=10: 0 warn, 8 crit, 10 key, 440 handoff, 448 handoff, 450 handoff, 650 key, 652 key, 932 handoff",
     "http/ack/callbacks.ts",
-    "if (heard === undefined) return true;",
-    "return true;",
+    "shown: heard,",
+    "",
   ),
   // ce436b2c4
   "fallback-gets-no-ack": bug(
@@ -71,7 +71,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   // 72d4055ca
   "late-unack-pages-nobody": bug(
     "policy=steps caller=anna: 0 crit, 8 snooze bravo, 618 crit bravo, 660 crit, 662 snooze, 1272 unack, 1472 unack, 1792 snooze, 2072 unack",
-    "delivery/escalation/round.ts",
+    "delivery/escalation/round-start.ts",
     "!ofLastPerson(records, order).some(wasPaged)",
     "true",
   ),
@@ -113,8 +113,8 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   "corrected-number-is-not-paged": bug(
     "source=pager route=all policy=loop fallback=pagerduty caller=anna alarms=true: 0 crit bravo, 20 warn bravo, 28 key, 36 correct delta, 44 crit delta, 364 crit, 384 ok bravo, 704 crit delta, 712 key delta",
     "handlers/kinds/twilio.ts",
-    'receiverKey(section.text("account-sid"), number)',
-    'receiverKey(section.text("account-sid"))',
+    "    secret: true,\n    isDestination: true,\n    canonical: plainNumber,",
+    '    secret: true,\n    isDestination: true,\n    canonical: () => "",',
   ),
   // 2143f5215
   "page-omits-upcoming-alerts": bug(

@@ -431,6 +431,15 @@ test.each(
   },
 );
 
+test("a brief alert on incomplete data that spans a restart reaches no receiver with a delay", () => {
+  const { actual, violations } = compare(storyOf(1_440_051, 3));
+  expect([violations, actual.messages["grouped rota"], actual.messages.route]).toEqual([
+    [],
+    [],
+    [],
+  ]);
+});
+
 test("waiting for a dead host's data can prolong a brief alert beyond a handler's delay", () => {
   const story = {
     ...STALL,
@@ -461,7 +470,6 @@ test.each(
     ["an alert on an incomplete window resolves briefly", 1_430_194, 1, "chat", "+-+-"],
     ["an alert on incomplete data returns while its group waits", 1_470_153, 1, "digest", "+-"],
     ["the server shuts down while a group waits", 1_470_861, 1, "grouped rota", "+-"],
-    ["an alert on incomplete data spans a restart", 1_440_051, 3, "grouped rota", "+-"],
     ["a member is down when a silence ends", 1_440_132, 3, "grouped rota", "+-"],
   ]),
 )("late data may cause one extra page if %s", (_, seed, members, receiver, signs) => {

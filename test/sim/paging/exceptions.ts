@@ -27,8 +27,6 @@ const lastStep = (history, ...query) => history.stepsIn(...query).at(-1);
 const alertAt = (history, host, at) => history.stateAt(at).hosts[host];
 const wasBroken = (history, who, from, until) =>
   history.statesIn(from, until).some(({ broken }) => broken[who]);
-const wasMuted = (history, host, from, until) =>
-  history.statesIn(from, until).some(({ hosts }) => isMuted(hosts[host]));
 
 export const EXCEPTIONS = [
   {
@@ -72,16 +70,6 @@ export const EXCEPTIONS = [
       !history.setup.group &&
       to === history.setup.caller &&
       history.messagesTo(to, 0, at + 1).at(-1)?.at + MINUTE,
-  },
-  {
-    name: "A rename sends waiting recoveries at once, which counts toward that rate",
-    delays(history, { at, to }) {
-      const renamedAt = lastStep(history, ["rename"], at - MINUTE, at)?.at;
-      return (
-        to === history.setup.caller &&
-        history.messagesTo(to, renamedAt ?? at, renamedAt + 1).at(-1)?.at + MINUTE
-      );
-    },
   },
   {
     name: "A message waits while the only server is down",
@@ -160,53 +148,6 @@ export const EXCEPTIONS = [
     excuses: ({ outage }, { at, problem }) => at > outage?.lostAt && problem.startsWith("member:"),
   },
   {
-    name: "An alert that returns while muted, or after an edit, can escalate from the start",
-    restartsWait(history, { at, hosts, until }) {
-      const { firedAt, risenAt = firedAt } = alertAt(history, hosts[0], until);
-      const backAt = Math.max(firedAt, risenAt);
-      const isEdited = lastStep(history, ["rename", "correct"], at, until) !== undefined;
-      return (
-        hosts.length === 1 && (isEdited || wasMuted(history, hosts[0], backAt, until)) && backAt
-      );
-    },
-  },
-  {
-    name: "A rename restarts the wait of a person whose corrected address has had no page",
-    restartsWait: (history, { hosts, to, until }) =>
-      history.stepsIn(["rename"], 0, until).findLast(({ at }) => {
-        const corrected = history.stepsIn(["correct"], 0, at).findLast(({ who }) => who === to);
-        return corrected && history.pages(to, hosts, corrected.at, at).length === 0;
-      })?.at,
-  },
-  {
-    name: "A person whose corrected address has failed gets a new wait once it works",
-    restartsWait: (history, { at, to, until }) =>
-      history
-        .stepsIn(["correct"], at, until)
-        .findLast((step) => step.who === to && wasBroken(history, to, step.at, until))?.at,
-  },
-  {
-    name: "An event that recurs after an acknowledgement or an edit can escalate from the start",
-    rules: ["escalateGroup"],
-    excuses: (history, { at, from }) =>
-      history.setup.source === "event" &&
-      history
-        .stepsIn(["crit"], from, at)
-        .some(
-          (step) =>
-            alertAt(history, step.host, step.at).ackId ||
-            lastStep(history, ["rename", "correct"], 0, at),
-        ),
-  },
-  {
-    name: "An edit can forget whom an event had reached before it recurred",
-    rules: ["giveTime"],
-    excuses: (history, { at, hosts, to }) =>
-      history.setup.source === "event" &&
-      history.stateAt(at).editedAt > alertAt(history, hosts[0], at).round &&
-      history.wasPaged(to, hosts, 0, at - INSTANT),
-  },
-  {
     name: "A person's last recovery in a group names the alerts that go on",
     rules: ["giveTime"],
     excuses: ({ setup }, { message: { recoveries, shownBefore } }) =>
@@ -235,14 +176,9 @@ export const EXCEPTIONS = [
       ),
   },
   {
-    name: "A failing contact method gets nothing, and a finished incident is not passed on",
-    rules: ["sendRecovery", "announceAcknowledgement", "reachWithBacklog"],
+    name: "A failing contact method gets nothing",
+    rules: ["sendRecovery", "announceAcknowledgement"],
     excuses: (history, { at, from, to }) => wasBroken(history, to, from, at),
-  },
-  {
-    name: "A corrected address gets a group_wait of its own",
-    rules: ["alarmOrder"],
-    excuses: (history, { at }) => lastStep(history, ["correct"], at - GROUP_WAIT, at),
   },
   {
     name: "After a handoff or an earlier acknowledgement, only those paged since are told of an acknowledgement",
@@ -335,11 +271,11 @@ export const EXCEPTIONS = [
         ),
   },
   {
-    name: "After a rename or an edit of the fallback, the fallback can get a second incident",
+    name: "After an edit of the fallback, the fallback can get a second incident",
     rules: ["pageOnce", "recoverOnce"],
     excuses: (history, { at, hosts, to }) =>
       ["hook", "pagerduty"].includes(to) &&
-      lastStep(history, ["rename", "fallback"], history.pages(to, hosts, 0, at)[0]?.at, at),
+      lastStep(history, ["fallback"], history.pages(to, hosts, 0, at)[0]?.at, at),
   },
   {
     name: "The recovery of a finished incident follows its page",
@@ -370,27 +306,6 @@ export const EXCEPTIONS = [
     name: "A fallback's incident from before an edit is not acknowledged",
     rules: ["stopRingingWhenAcknowledged"],
     excuses: (history, { at, from, to }) =>
-      to === "pagerduty" && lastStep(history, ["rename", "fallback"], from, at),
-  },
-  {
-    name: "Known fault: a finished incident can be lost in a restart, an edit or a later silence",
-    rules: ["reachWithBacklog"],
-    excuses: (history, { at, from }) =>
-      lastStep(history, [...STOPS, "button", "rename", "handoff", "away"], from, at),
-  },
-  {
-    name: "Known fault: a member that has missed two edits can repeat or delay the messages of an open alert",
-    rules: [...ESCALATE, "pageOnce", "recoverOnce", "sendRecovery"],
-    excuses: (history, { at, from, hosts }) =>
-      history.setup.members > 1 &&
-      // In a cluster, every second stop starts the member again.
-      history
-        .stepsIn(STOPS, 0, at)
-        .some(
-          (stop, i, all) =>
-            i % 2 === 1 &&
-            hosts.some((host) => stop.at > alertAt(history, host, from).firedAt) &&
-            history.stepsIn(["rename", "correct"], all[i - 1].at, stop.at).length > 1,
-        ),
+      to === "pagerduty" && lastStep(history, ["fallback"], from, at),
   },
 ];

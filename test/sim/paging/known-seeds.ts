@@ -1,6 +1,6 @@
 /**
  * Generated stories that meet a case in `docs/contributing/known-faults.md`, with their violations.
- * In 2627, an assignee misses the return of their alert. No other story loses a page. Any other result
+ * No story loses a page. Any other result
  * fails, so remove a seed when its fault is fixed.
  */
 
@@ -13,7 +13,6 @@ export const KNOWN_SEEDS = {
     "recoverOnce: anna needs no recovery of alpha at 1969.0",
     "recoverOnce: ben needs no recovery of alpha at 1969.0",
   ],
-  717: ["recoverOnce: anna needs no recovery of alpha at 318.0"],
   1065: [
     "recoverOnce: ben needs no recovery of alpha at 299.0",
     "countAllAlerts: ben was told of only 1 of alpha,bravo at 185.3",
@@ -25,19 +24,8 @@ export const KNOWN_SEEDS = {
     "recoverOnce: chris needs no recovery of alpha at 1714.6",
     "recoverOnce: pagerduty needs no recovery of alpha at 1714.0",
   ],
-  1667: ["pageReassignment: ben was not asked to take alpha at 816.0"],
-  1879: ["pageOnce: anna was paged again for alpha at 684.4"],
-  1880: [
-    "pageOnce: ben was paged again for alpha at 1933.3",
-    "pageOnce: chris was paged again for alpha at 2113.3",
-  ],
   2044: ["recoverOnce: direct needs no recovery of alpha at 1685.0"],
-  2076: [
-    "escalateAcrossRelapses: ben lacks alpha at 283.0",
-    "escalateAlert: ben lacks alpha at 283.0",
-  ],
   2321: ["pageOnce: ben was paged again for alpha,bravo at 917.4"],
-  2627: ["announceReturn: anna lacks the return of alpha at 501.4"],
 };
 
 /** The same for the stories of a delayed rota. */

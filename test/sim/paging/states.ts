@@ -162,12 +162,14 @@ function acknowledge(now, { acks, at, host, kind, to }) {
   one.reasons++;
 }
 
-function setLevel({ line, setup }, one, level, at) {
+function setLevel({ broken, line, setup }, one, level, at) {
   const isEvent = setup.source === "event";
   const before = isEvent ? 0 : one.level;
   if (level === before) return;
   if (level < before && before === 2) one.droppedAt = at;
   if (level === 0) one.okAt = at;
+  // An incident that ends while its page fails is sent as a finished one.
+  if (level < before && broken[line[0]] && isOpen(one, setup)) one.wasLate = true;
   if (level > before && before === 0) {
     const isNew = at - one.okAt >= RETURN;
     if (isNew) Object.assign(one, { ack: undefined, round: at, droppedAt: undefined });

@@ -197,7 +197,7 @@ const CASES = {
   ],
   "a step that is removed and added several times": [
     "source=event policy=steps: 0 crit, 620 steps, 820 steps, 923 steps, 1453 steps, 1623 steps, 1625 steps, 1795 steps",
-    "anna ben chris emil emil",
+    "anna ben chris emil",
   ],
   "a member that restarts after a corrected address was paged": [
     "members=3 owners=3: 0 crit, 20 kill, 30 correct, 102 kill, 170 ack",
@@ -381,7 +381,7 @@ test.each([
   ["just before the third step", "363 crit", { anna: 368, ben: 368, chris: 368 }],
   ["a group_wait before the third step", "359 crit", { anna: 364, ben: 364, chris: 365 }],
   ["before the second step", "100 crit", { anna: 105, ben: 185, chris: 365 }],
-  ["as an address is corrected", "250 crit, 252 correct", { anna: 257, ben: 255, chris: 365 }],
+  ["as an address is corrected", "250 crit, 252 correct", { anna: 252, ben: 255, chris: 365 }],
 ])(
   "a contact method for critical alerts is paged once if a warning turns critical %s",
   async (_, actions, times) => {

@@ -82,19 +82,25 @@ test("if an alert flaps and resolves just before a restart, the last notificatio
   expect(alone.heard().at(-1)).toBe(OK);
 });
 
-test("an alert that fires again is sent, although its earlier incident was never delivered", () => {
-  const alone = new Alone({ after: "1s" });
-  alone.receiver("hangs");
-  alone.raise(CRITICAL);
-  alone.cluster.run(3_000);
-  alone.raise(OK);
-  alone.raise(WARNING);
-  alone.killed();
-  alone.killed();
-  alone.receiver("well");
-  alone.cluster.run(120_000);
-  expect(alone.heard()).toEqual([WARNING]);
-});
+test.each([
+  ["had only just become due", 2_000, WARNING],
+  ["was overdue", 10_000, CRITICAL],
+])(
+  "an alert that fires again is sent, although its earlier incident %s and was never delivered",
+  (_, ms, level) => {
+    const alone = new Alone({ after: "1s" });
+    alone.receiver("hangs");
+    alone.raise(CRITICAL);
+    alone.cluster.run(ms);
+    alone.raise(OK);
+    alone.raise(WARNING);
+    alone.killed();
+    alone.killed();
+    alone.receiver("well");
+    alone.cluster.run(120_000);
+    expect(alone.heard()).toEqual([level]);
+  },
+);
 
 test("if an alert fires again just before a restart, its next recovery is still sent", () => {
   // Of a task's own topic no member remembers what its handlers sent last.

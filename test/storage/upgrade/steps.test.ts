@@ -1,6 +1,7 @@
 /** What each step of the migration makes of the rows of earlier releases. */
 
 import { expect, test } from "bun:test";
+import { FIRST_ROUND } from "#alert/escalation/round.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { unpack } from "#apply/history/entry.ts";
 import { keyOf, routeFilesId } from "#apply/history/export-base.ts";
@@ -124,8 +125,8 @@ function logWith(more) {
 }
 
 test.each([
-  ["is the time of the first page", 2_000, { roundMs: 0, firstMs: 2_000 }],
-  ["of a page that skipped its delay is kept", 0, { roundMs: 0, firstMs: 0 }],
+  ["is the time of the first page", 2_000, { round: FIRST_ROUND, firstMs: 2_000 }],
+  ["of a page that skipped its delay is kept", 0, { round: FIRST_ROUND, firstMs: 0 }],
   ["of a page that was still queued is dropped", 6_000, undefined],
 ])("`begun` %s, also after the record is written again", async (_, begun, page) => {
   const read = async (store) => {

@@ -11,6 +11,8 @@ import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../../context.ts";
 import { advanceEscalation, firstDelayMs, hasMissed } from "../../escalation/head-start.ts";
 import { returnNoticeOf } from "../../escalation/return-notice.ts";
+import { lineOf } from "../../escalation/timers.ts";
+import { DEFERRED_AGE_MAX_MS } from "../../limits.ts";
 import type { LogRecord } from "../../log/record.ts";
 import type { ActiveHandler } from "../../receivers/active-handler.ts";
 import { due } from "../due.ts";
@@ -94,13 +96,42 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
   if (record.sentLevel === event.level) return false;
   const situation = new RecordSituation(context, record, log.handler);
   const { action, reason } = due(situation);
-  if (action !== "send") return false;
+  if (situation.nowMs - (event.past?.toMs ?? Infinity) > DEFERRED_AGE_MAX_MS) return false;
+  // Until somebody has it, each person of the rota may have to stand in.
+  const isInLine = action === "send" || reason === "after" || reason === "not-on-call";
+  const isUnheard =
+    isInLine && log.handler.escalation?.onCall && !isAcceptedByRota(context, record, event);
+  if (action !== "send") return isUnheard === true && isOwedByRota(context, record);
+  if (log.handler.escalation?.onCall && !isUnheard && record.failure !== undefined) return false;
   const ack =
     event.isOverdue && log.handler.escalation && ackBeforeRecovery(context, record, event);
   if (ack) return returnNoticeOf(context, record, ack).isDue;
   if (reason !== "escalation" || !situation.plan.isLaterStep) return true;
   // A finished incident reaches only the steps that were due before it ended.
   return (situation.plan.next?.atMs ?? Infinity) < (event.past?.toMs ?? 0);
+}
+
+/** True if anyone of the record's rota has got the event's level, or a later recovery. */
+export function isAcceptedByRota(
+  context: DeliveryContext,
+  record: LogRecord,
+  event: OriginalEvent,
+): boolean {
+  return [record, ...lineOf(context, record)].some(
+    (one) =>
+      (one.isNotified && (one.sent?.worst ?? OK) >= event.level) || one.hasSent(OK, event.time),
+  );
+}
+
+/** True if the summary is due at some contact method of the rota. */
+function isOwedByRota(context: DeliveryContext, record: LogRecord): boolean {
+  return lineOf(context, record).some((one) => {
+    const { event, latest, log } = one;
+    if (event === undefined || !isOfSummary(event) || latest.level === OK || !log.handler)
+      return false;
+    if (event.isOverdue && ackBeforeRecovery(context, one, event)) return false;
+    return due(new RecordSituation(context, one, log.handler)).action === "send";
+  });
 }
 
 /**

@@ -6,6 +6,7 @@
  * the other topics in forecasts and reports.
  */
 
+import { decodeContactKey } from "#alert/handlers/contact-key.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { RoutedSpec } from "#alertmanager/config/handlers.ts";
 import type { DeliveryContext } from "../../context.ts";
@@ -20,6 +21,7 @@ export class RotaAttachments {
   readonly #deps: RotaAttachmentsDeps;
   /** By handler ID. */
   #rotas: ReadonlyMap<string, RoutedSpec> = new Map();
+  #byPermanentId: ReadonlyMap<string, RoutedSpec> = new Map();
   /** The IDs of the attached rotas, by topic. */
   readonly #attached = new Map<string, Set<string>>();
 
@@ -33,10 +35,12 @@ export class RotaAttachments {
 
   /** Replaces the definitions. `changed` has the IDs of those that are new or edited. */
   define(rotas: readonly RoutedSpec[], changed: ReadonlySet<string>): void {
+    const before = this.#rotas;
     this.#rotas = new Map(rotas.map((rota) => [rota.spec.id, rota]));
+    this.#byPermanentId = new Map(rotas.map((one) => [one.routed.permanentId ?? one.spec.id, one]));
     for (const [topic, ids] of this.#attached) {
       for (const id of ids) {
-        if (this.#rotas.has(id)) continue;
+        if (isSameEscalation(before.get(id), this.#rotas.get(id))) continue;
         ids.delete(id);
         this.#deps.remove(topic, id);
       }
@@ -47,7 +51,7 @@ export class RotaAttachments {
     }
   }
 
-  /** Attaches the rota that a handler ID belongs to, if any. Returns true if it was missing. */
+  /** Attaches the rota that a handler's ID or key belongs to, if any. Returns true if it was missing. */
   attach(topic: string, handler: string): boolean {
     const rota = this.#rotaOf(handler);
     const ids = this.#attached.get(topic) ?? new Set<string>();
@@ -62,8 +66,8 @@ export class RotaAttachments {
     if (!this.attach(topic, handler)) return;
     const { records } = this.#deps.context;
     for (const log of records.of(topic)) {
-      if (this.#rotaOf(log.id) !== this.#rotaOf(handler)) continue;
-      log.activatedMs = records.logOf(RULES_TOPIC, log.id)?.activatedMs ?? log.activatedMs;
+      if (this.#rotaOf(log.key) !== this.#rotaOf(handler)) continue;
+      log.activatedMs = records.byKey(RULES_TOPIC, log.key)?.activatedMs ?? log.activatedMs;
     }
   }
 
@@ -71,15 +75,22 @@ export class RotaAttachments {
   restore(topic: string): void {
     const { records } = this.#deps.context;
     const detached = [...records.of(topic)].filter(({ handler }) => handler === undefined);
-    for (const log of detached) if (log.records.size > 0) this.attach(topic, log.id);
+    for (const log of detached) if (log.records.size > 0) this.attach(topic, log.key);
     for (const log of detached) {
-      const rota = this.#rotaOf(log.id);
+      const rota = this.#rotaOf(log.key);
       if (rota && !this.#attached.get(topic)?.has(rota.spec.id)) records.removeLog(log);
     }
   }
 
   /** The handlers of a rota's people have its ID, followed by a colon. */
   #rotaOf(handler: string): RoutedSpec | undefined {
+    const contact = decodeContactKey(handler);
+    if (contact !== undefined) return this.#byPermanentId.get(contact.escalation);
     return this.#rotas.get(handler.split(":", 1)[0] ?? "");
   }
+}
+
+/** False if an edit has removed a handler, or has given its ID to another escalation. */
+export function isSameEscalation(before?: RoutedSpec, after?: RoutedSpec): boolean {
+  return after !== undefined && before?.routed.permanentId === after.routed.permanentId;
 }

@@ -37,6 +37,8 @@ export interface GrouperDeps {
   readonly repeatMs: number | undefined;
   readonly topic: string;
   readonly handlerId: string;
+  /** Stands for the handler in the IDs of its messages. */
+  readonly firstId: string;
   /** Creates the handler's queue on the first call. */
   sending(): { readonly queue: HandlerQueue; readonly sender: { readonly addresses: Addresses } };
   wake(record: LogRecord): void;
@@ -143,7 +145,7 @@ export class Grouper {
   }
 
   #idOfKey(key: string): string {
-    return `${this.#deps.topic}/${this.#deps.handlerId}${key && `:${key}`}`;
+    return `${this.#deps.topic}/${this.#deps.firstId}${key && `:${key}`}`;
   }
 
   groupOf(record: LogRecord): NotificationGroup | undefined {
@@ -225,12 +227,20 @@ export class Grouper {
     notification.place = group;
     this.#arm(group);
     const { urgency } = notification;
-    if (isAckNotice(notification) || urgency === "reassigned") this.#sendSoon(group, ACK_GATHER_MS);
+    const waitedMs = this.#clock.monoMs() - (group.expected.get(record) ?? 0);
+    if (isAckNotice(notification) || urgency === "reassigned")
+      this.#sendSoon(group, Math.max(GROUP_GATHER_MS, ACK_GATHER_MS - waitedMs));
     else if (urgency !== undefined && !this.#isUnrelated) {
       const isGathering = group.cancelUrgentTimer !== undefined;
       if (group.beginStage(urgency, record.id, this.#clock.monoMs()) || isGathering)
         this.#sendSoon(group, STEP_GATHER_MS);
     }
+  }
+
+  /** Call when an alert is reassigned to this handler, because its page may be waiting already. */
+  reassigned(record: LogRecord): void {
+    const group = this.groupOf(record);
+    if (group?.expected.has(record)) this.#sendSoon(group, ACK_GATHER_MS);
   }
 
   /**
@@ -300,7 +310,13 @@ export class Grouper {
     const queuedMs = group.expected.has(record) ? nowMs + this.#dueMs(group) : 0;
     // If the pending message leaves before the record is due, the record waits for a new one.
     if (queuedMs >= dueMs) return queuedMs;
-    const offsetMs = nowMs - clock.monoMs();
+    return this.firstChanceMs(record, dueMs);
+  }
+
+  /** Returns when the group's timers allow a message for a record that is due at `dueMs`. */
+  firstChanceMs(record: LogRecord, dueMs: number): number {
+    const group = this.groupOf(record) ?? this.#groupFor(record, undefined);
+    const offsetMs = this.#clock.now().ms - this.#clock.monoMs();
     return group.dueIfOpenedAt(dueMs - offsetMs) + offsetMs;
   }
 

@@ -9,7 +9,7 @@ import type { GroupPolicy, RouteGroup } from "#alert/options/group-policy.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Sent } from "#ownership/contract.ts";
 import { CROSSED_REQUEST_WINDOW_MS, INCIDENT_ALERTS_MAX } from "../../limits.ts";
-import { type LogRecord, MOVED } from "../../log/record.ts";
+import type { LogRecord } from "../../log/record.ts";
 import type { Notification } from "../notification.ts";
 
 /** A record's place in a group, and what it contributed when it was last counted. */
@@ -195,9 +195,7 @@ export class NotificationGroup {
       this.firingAtMs = Math.min(this.firingAtMs, nowMs);
       this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
     }
-    // After an edit of the address, a page to the old one does not count towards the new one's rate.
-    const hasMoved = sent?.receiver === MOVED && sent.level === OK;
-    if (sent !== undefined && sent !== before && !hasMoved) this.#countMessage(record, sent, clock);
+    if (sent !== undefined && sent !== before) this.#countMessage(record, sent, clock);
     const { endedAtMs = 0, groupLevel } = record.ownRequest ?? {};
     if (groupLevel !== undefined && endedAtMs > (this.#late?.atMs ?? 0)) {
       this.#late = { level: groupLevel, atMs: endedAtMs, record, isSentByPeer: false };

@@ -9,6 +9,7 @@
 import { BEFORE_ALL, eventOf, type OriginalEvent } from "#alert/events/event.ts";
 import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { FORMER_PREFIX } from "#alert/handlers/receiver-name.ts";
 import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
@@ -51,7 +52,8 @@ export class FormerReceivers {
     let former = formers.get(topic)?.get(definition.key);
     if (former === undefined) {
       const spec = specOf(definition);
-      const handler = registry.openFormer(topic, definition, spec);
+      const log = records.open(topic, FORMER_PREFIX + definition.key);
+      const handler = registry.openFormer(log, definition, spec);
       if (handler === undefined) return undefined;
       for (const record of handler.log.records.values()) handler.groups?.track(record);
       former = new FormerReceiver(this.#context, handler, spec);
@@ -69,7 +71,8 @@ export class FormerReceivers {
     const { definition, former, topic } = log;
     if (former === undefined) return;
     log.former = undefined;
-    formers.get(topic)?.delete(definition?.key ?? "");
+    const key = definition?.key ?? "";
+    if (formers.get(topic)?.get(key) === former) formers.get(topic)?.delete(key);
     if (formers.get(topic)?.size === 0) formers.delete(topic);
     registry.closeFormer(former.handler);
   }
@@ -86,6 +89,8 @@ export class FormerReceivers {
     const { log, receiverKey } = handler;
     if (log.definition?.key !== receiverKey) this.recall(log);
     if (receiverKey === "") return;
+    // A fallback keeps the definition of its target.
+    if (log.contact?.person === "") return;
     records.define(log, definitionOf(handler));
     const { previous } = log;
     const before = previous && previous.receiverKey !== receiverKey && definitionOf(previous);
@@ -254,7 +259,14 @@ export function definitionOf(handler: ActiveHandler): StoredDefinition | undefin
   const { id, kind, spec, topic } = identity;
   const person = escalation?.onCall?.person;
   if (checked?.kind.external === true && person !== undefined) {
-    const method = encodeJson({ id, topic, kind, match: "", options: spec?.options ?? null });
+    const method = encodeJson({
+      id,
+      topic,
+      kind,
+      match: "",
+      options: spec?.options ?? null,
+      ...(handler.readsKeys && checked.group?.isBundle === false && { group: {} }),
+    });
     // With `sharesIncidents`, the former receiver waits until the alert resolves.
     return { key, spec: method, person, sharesIncidents: true };
   }

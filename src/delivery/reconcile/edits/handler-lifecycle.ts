@@ -3,7 +3,9 @@
  * renamed, or deleted and defined again, and a script's nodes may be renumbered.
  */
 
+import { type ContactKey, encodeContactKey } from "#alert/handlers/contact-key.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { OK } from "#alert/level.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";
@@ -15,19 +17,19 @@ import type { LogRecord } from "../../log/record.ts";
 import type { ActiveHandler } from "../../receivers/active-handler.ts";
 import { successorsOf } from "../../receivers/inline-handler-ids.ts";
 import type { Reconciler } from "../reconciler.ts";
+import type { RecordUpdater } from "../record-updater.ts";
 import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
 import type { Sweeper } from "../sweeper.ts";
-import type { ChangedContacts } from "./changed-contacts.ts";
-import { claimFallback, releaseFallback } from "./changed-fallbacks.ts";
 import type { FormerReceivers } from "./former-receivers.ts";
+import { keepForRecoveries, retire } from "./retired-contacts.ts";
 import type { StrandedIncidents } from "./stranded-incidents.ts";
 
 export interface HandlerLifecycleDeps {
   readonly reconciler: Reconciler;
   readonly sweeper: Sweeper;
+  readonly updater: RecordUpdater;
   readonly ordered: OrderedRetryQueue;
   readonly formers: FormerReceivers;
-  readonly contacts: ChangedContacts;
   readonly stranded: StrandedIncidents;
 }
 
@@ -59,35 +61,33 @@ export class HandlerLifecycle {
     log.unlink();
     if (log.topic !== PEOPLE_TOPIC) log.sinceMs ??= clock.now().ms;
     if (deletedAtMs !== undefined || sinceMs !== log.sinceMs) records.saveHandler(log);
-    const person = handler.escalation?.onCall?.person;
-    if (person !== undefined) this.#deps.contacts.claim(handler, person);
-    else if (handler.escalation?.onCall) claimFallback(this.#context, this.#deps, handler);
+    // An alert stays in the incident in which it was sent.
+    for (const record of log.contact ? log.records.values() : []) {
+      const { groupId } = record;
+      record.groupId = undefined;
+      if (groupId !== undefined && handler.groups?.idOf(record) !== groupId)
+        record.groupId = groupId;
+    }
     this.#activate(handler);
   }
 
   /** A topic handler is about to be replaced or deleted. */
   detached(handler: ActiveHandler): void {
     const { log } = handler;
+    if (log.contact !== undefined) keepForRecoveries(this.#context, handler);
     log.handler = undefined;
     if (handler.checked !== undefined || log.previous === undefined) log.previous = handler;
   }
 
   /** Keeps a deleted handler's records for a while, because tools delete and recreate handlers. */
   deleted(handler: ActiveHandler): void {
-    const { escalation, log } = handler;
+    const { log } = handler;
     const { spec } = handler.identity;
     const { clock, records, registry } = this.#context;
     log.deletedAtMs = clock.now().ms;
     if (spec === undefined || log.topic === PEOPLE_TOPIC) return;
     records.saveHandler(log);
-    if (log.definition?.person !== undefined) {
-      this.#deps.contacts.release(log);
-      return;
-    }
-    if (escalation?.onCall && escalation.onCall.person === undefined) {
-      releaseFallback(this.#context, this.#deps, handler);
-      return;
-    }
+    if (log.contact !== undefined) return;
     const renamed = registry.of(log.topic).find((other) => isAlike(other, spec));
     if (renamed !== undefined) this.#give(this.#take(log), renamed);
   }
@@ -98,6 +98,32 @@ export class HandlerLifecycle {
       if (log.handler !== undefined || !isAlike(log.previous, spec)) continue;
       this.#give(this.#take(log), handler);
     }
+  }
+
+  /** Returns the log for a contact's new handler, which may have been retired. */
+  reopen(topic: string, key: string, id: string, contact: ContactKey): HandlerLog {
+    const log = this.#context.records.open(topic, key);
+    if (log.former !== undefined) log.waiting.push(...log.former.handler.release());
+    this.#deps.formers.close(log);
+    this.#context.records.setId(log, id);
+    log.contact = contact;
+    return log;
+  }
+
+  /** See `retired-contacts.ts`. */
+  retire(log: HandlerLog): void {
+    if (log.handler !== undefined) return;
+    const { records, registry, topics } = this.#context;
+    retire(this.#context, log);
+    // Until the new address has its records, the others' plans would miss the person's pages.
+    for (const successor of registry.of(log.topic)) {
+      if (!records.retiredOf(successor.log).includes(log)) continue;
+      for (const { id, latest } of log.records.values()) {
+        const state = latest.level === OK ? undefined : topics.shownEvent(log.topic, id);
+        if (state && !successor.log.records.has(id)) this.#deps.updater.adopt(successor, state);
+      }
+    }
+    this.#deps.sweeper.scan(log);
   }
 
   inlineClosing(topic: string): void {
@@ -227,6 +253,13 @@ export class HandlerLifecycle {
     this.#deps.ordered.put(queued, log.topic, log.id);
     log.previous = previous;
     this.#activate(handler);
+    // The contacts of an `oncall` handler follow it, because only those of routes have permanent IDs.
+    for (const one of handler.routed ? [] : [...this.#context.records.of(log.topic)]) {
+      if (one.contact?.escalation !== from.id) continue;
+      const key = encodeContactKey({ ...one.contact, escalation: log.id });
+      const successor = this.#context.records.byKey(log.topic, key)?.handler;
+      if (successor !== undefined) this.#give(this.#take(one), successor);
+    }
   }
 
   #discard(log: HandlerLog): void {

@@ -38,22 +38,18 @@ export class StrandedIncidents {
 
   /** Call before the log of a deleted handler is discarded. */
   expired(log: HandlerLog): void {
+    if (log.contact !== undefined) return;
     this.#deps.formers.recall(log);
     const others = this.#context.registry.of(log.topic).filter((one) => one.log !== log);
     this.#leaveWithFormer(log, others);
   }
 
-  /** Call before a contact method's records move away. They keep the alerts, but not their groups. */
-  released(log: HandlerLog): void {
-    if (log.previous?.groups !== undefined && readsKeys(log.previous))
-      this.#leaveWithFormer(log, []);
-  }
-
   /** Call when a handler has taken over the records of `log.previous`. */
   replaced(handler: ActiveHandler): void {
     const { log } = handler;
+    if (log.contact !== undefined) return;
     this.#keepExcluded(handler);
-    if (readsKeys(handler) && (handler.groups ?? log.previous?.groups) !== undefined)
+    if (handler.readsKeys && (handler.groups ?? log.previous?.groups) !== undefined)
       this.#leaveWithFormer(log, [handler], handler);
     this.#takeBack(handler);
   }
@@ -99,7 +95,7 @@ export class StrandedIncidents {
       if (successor !== undefined && reaching.length === 0) continue;
       const closes = (one: ActiveHandler): boolean =>
         (one === successor || sendsRecovery(one, alert, record)) &&
-        (!readsKeys(one) || incidentKey(one, record) === key);
+        (!one.readsKeys || incidentKey(one, record) === key);
       if (reaching.some(closes) || !acceptsRecovery(match, alert, record)) continue;
       const former = formers.open(topic, stored);
       const recovery = former && formers.resolve(former, alert, record.sent?.atMs ?? 0);
@@ -144,11 +140,6 @@ function acceptsRecovery(
 function sendsRecovery(handler: ActiveHandler, alert: OriginalEvent, record: LogRecord): boolean {
   if (handler.escalation === undefined) return acceptsRecovery(handler.match, alert, record);
   return handler.log.records.get(alert.id)?.isOpen === true;
-}
-
-/** False for messages that only people read. */
-function readsKeys({ checked }: ActiveHandler): boolean {
-  return checked?.kind.keepsIncidents === true || checked?.kind.isForPrograms === true;
 }
 
 function incidentKey({ groups }: ActiveHandler, record: LogRecord): string {

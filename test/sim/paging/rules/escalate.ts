@@ -85,9 +85,14 @@ export function* reachAfterUnack(history, { deadline }) {
 
 /** An incident that was over when its points arrived still reaches somebody. */
 export function* reachWithBacklog(history, { deadline }) {
-  for (const { at: from, hosts, line, step } of history.states) {
+  for (const { at: from, broken, hosts, line, step } of history.states) {
     if (step.kind !== "backlog" || isMuted(hosts[LATE_HOST])) continue;
-    const at = deadline(line[0], from);
+    const reached = line.findIndex((who) => !broken[who]);
+    if (reached < 0) continue;
+    const skippedAt = line
+      .slice(0, reached)
+      .reduce((due, who) => deadline(who, due) + FAILING, from);
+    const at = deadline(line[reached], skippedAt);
     const isPage = (one) => one.to !== "direct" && one.at <= at && one.pages.includes(LATE_HOST);
     if (!history.messages.some(isPage))
       yield { to: line[0], hosts: [LATE_HOST], from, at, problem: "lacks" };
