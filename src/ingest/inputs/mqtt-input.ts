@@ -5,6 +5,7 @@ import type { MqttInputConfig } from "#config/sections/inputs.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import { yieldToEventLoop } from "#lib/yield.ts";
 import type { Store } from "#storage/store.ts";
 import { Batches } from "../batches.ts";
 import { type InputProblem, InputProblems } from "../input-problems.ts";
@@ -113,6 +114,8 @@ export class MqttInput {
     this.#counters.messages++;
     this.#messages.add({ topic, value, isRetained, timeMs: this.#deps.clock.now().ms });
     await this.#messages.capacity();
+    // The client passes on a broker's whole backlog in one turn of the event loop.
+    if (this.#counters.messages % MESSAGES === 0) await yieldToEventLoop(this.#deps.clock);
   }
 
   /**
