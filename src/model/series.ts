@@ -87,11 +87,10 @@ export class Series {
     slots[slot] = value;
   }
 
-  /**
-   * Returns the value of a tag, or `undefined`. A linear search is fast because tag sets are small.
-   */
+  /** Returns the value of a tag, or `undefined`. */
   tag(key: string): string | undefined {
-    const at = this.tagKeys.indexOf(key);
+    const keys = this.tagKeys;
+    const at = keys.length <= KEYS_SEARCHED_MAX ? keys.indexOf(key) : indexedPosition(keys, key);
     return at < 0 ? undefined : this.tagValues[at];
   }
 
@@ -102,6 +101,15 @@ export class Series {
     for (let i = 0; i < tagKeys.length; i++) out[tagKeys[i] as string] = tagValues[i] as string;
     return out;
   }
+}
+
+/** With more tags, a linear search for each of them would take quadratic time. */
+const KEYS_SEARCHED_MAX = 64;
+const keyIndexes = new WeakMap<readonly string[], ReadonlyMap<string, number>>();
+
+function indexedPosition(keys: readonly string[], key: string): number {
+  const index = keyIndexes.getOrInsertComputed(keys, () => new Map(keys.map((one, i) => [one, i])));
+  return index.get(key) ?? -1;
 }
 
 /** Creates a series from an unsorted tag map, without interning it. */

@@ -130,7 +130,7 @@ export class BacklogSorter {
   /** Returns one series for each of the host's measurements that the branch reads. */
   samplesOf(host: HostProgress): readonly Series[] {
     const known = this.#read.get(host);
-    const count = host.samples.length + host.varyingTags.length;
+    const count = host.samples.length + (host.varyingTags?.size ?? 0);
     if (known?.count === count) return known.samples;
     const samples = host.samples.filter(this.branch.reads);
     this.#read.set(host, { count, samples });

@@ -26,7 +26,7 @@ export class GroupWriters {
     this.#ofAllGroups = joined(this.#ofAllGroups);
     for (const [tag, writers] of this.#byTag) {
       for (const one of samples) writers.set(one.tag(tag), joined(writers.get(one.tag(tag))));
-      if (varyingTags.includes(tag) || writers.size > TRACKED_HOSTS_MAX) this.#byTag.delete(tag);
+      if (varyingTags?.has(tag) || writers.size > TRACKED_HOSTS_MAX) this.#byTag.delete(tag);
     }
   }
 

@@ -61,7 +61,7 @@ export class HostProgress {
   /** One series for each database and measurement. See `varyingTags` for its other series. */
   samples: Series[] = [];
   /** The tags in which some series of the host differs from the sample of its measurement. */
-  varyingTags: readonly string[] = [];
+  varyingTags: Set<string> | undefined = undefined;
   /** `samples` by key. It is created for the second series, because many hosts have only one. */
   #samplesByKey: Map<string, Series> | undefined = undefined;
   /** When the host was first seen. */
@@ -118,9 +118,11 @@ export class HostProgress {
       this.samples.push(series);
       return;
     }
-    for (const tag of [...series.tagKeys, ...sample.tagKeys])
-      if (series.tag(tag) !== sample.tag(tag) && !this.varyingTags.includes(tag))
-        this.varyingTags = [...this.varyingTags, tag];
+    for (const tag of [...series.tagKeys, ...sample.tagKeys]) {
+      if (series.tag(tag) === sample.tag(tag)) continue;
+      this.varyingTags ??= new Set();
+      this.varyingTags.add(tag);
+    }
   }
 
   /** "" stands for any measurement. */

@@ -16,7 +16,7 @@ export class OwnSeries {
 
   /** Tags of `group` that the point lacks are added with empty values. */
   of(series: Series, name: string, group?: Series): Series {
-    const isWhole = group?.tagKeys.every((key) => series.tagKeys.includes(key)) ?? true;
+    const isWhole = group?.tagKeys.every((key) => series.tag(key) !== undefined) ?? true;
     if (isWhole && series.db === "" && series.rp === "" && series.name === name) return series;
     const known = this.#known.get(series);
     if (known !== undefined && known.name === name) return known;

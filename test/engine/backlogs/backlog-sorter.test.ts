@@ -14,7 +14,7 @@ const pointAt = (second, service = "web", name = "m") => point(name, { service }
 /** A host has a name if its series have a host tag. */
 function host({ name = {}, second = 0, services = ["web"], measurement = "m", ...flags } = {}) {
   const samples = services.map((service) => pointAt(0, service, measurement).series);
-  return { key: name, deliveredMs: second * 1_000, samples, varyingTags: [], ...flags };
+  return { key: name, deliveredMs: second * 1_000, samples, varyingTags: undefined, ...flags };
 }
 
 function start(overdue = [host({ name: "a" })], others = []) {
@@ -171,7 +171,7 @@ test.each([
   [
     "a host whose service another may write",
     [{ name: "a" }],
-    [{ name: "b", ...DB, varyingTags: ["service"] }],
+    [{ name: "b", ...DB, varyingTags: new Set(["service"]) }],
     ["a"],
     true,
   ],
