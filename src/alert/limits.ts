@@ -136,6 +136,9 @@ export const ACK_LAPSES_MS = 10_000;
 /** How often expired history parts are deleted. */
 export const HISTORY_SWEEP_MS = 10 * 60 * 1000;
 
+/** A search for a text that more alerts contain decodes the whole time range. */
+export const HISTORY_SEARCH_IDS_MAX = 2_000;
+
 /** Maximum events in one page of the history. */
 export const HISTORY_PAGE_MAX = 1_000;
 

@@ -34,6 +34,8 @@ export interface AlertAt {
   readonly topic?: string | undefined;
   readonly id?: string | undefined;
   readonly at?: string | null | undefined;
+  /** When the alert's incident began, if its state tells that. Much older history is not read. */
+  readonly sinceMs?: number | undefined;
 }
 
 /** Other alerts are looked for this long before and after those that are known to belong to it. */
@@ -61,14 +63,16 @@ const grouping =
     incidentGroupOf(topic, alert, services);
 
 /** Returns the alert's last firing that began by `at`. Throws `invalid` or `not-found`. */
-export async function readFiring({ topic, id, at }: AlertAt, services: Uses): Promise<AlertFiring> {
+export async function readFiring(alert: AlertAt, services: Uses): Promise<AlertFiring> {
+  const { topic, id, at, sinceMs = Number.NEGATIVE_INFINITY } = alert;
   if (!topic || id === undefined) throw invalid("the topic and id of an alert are required");
   const given = /^-?\d+$/.test(at ?? "")
     ? Number(at)
     : timeParam(at ?? "", "at", services.clock.now());
   const find = (events: readonly HistoryEvent[]): AlertFiring | undefined =>
     firingsOf(events, grouping(services)).findLast(({ beganMs }) => beganMs <= (given ?? beganMs));
-  const recorded = find(withMissingStart(await readAll({ topics: [topic], ids: [id] }, services)));
+  const filter = { topics: [topic], ids: [id], sinceMs: sinceMs - REACH_MS };
+  const recorded = find(withMissingStart(await readAll(filter, services)));
   const state = recorded ? undefined : await services.topicReads.event(topic, id);
   const found = recorded ?? (state && find([startEvent(topic, state)]));
   if (found !== undefined) return found;

@@ -4,7 +4,7 @@ import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
 import type { EventState, RaisedEvent } from "#alert/events/event.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
-import type { AlertTimeline } from "#alert/history/timeline.ts";
+import type { AlertTimeline, StepFilter } from "#alert/history/timeline.ts";
 import type { TopicReads } from "#alert/ports.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import type { Runtime } from "#lib/runtime.ts";
@@ -30,7 +30,9 @@ export interface OncallDeps extends Runtime, OncallFeature, RouteReads {
     topics(): readonly string[];
     list(topic: string): readonly HandlerSpec[];
   };
-  readonly delivery: { timeline(topic: string, id: string): AlertTimeline | undefined };
+  readonly delivery: {
+    timeline(topic: string, id: string, isWanted?: StepFilter): AlertTimeline | undefined;
+  };
   readonly openAlerts: {
     end(
       alerts: readonly { readonly topic: string; readonly state: EventState }[],

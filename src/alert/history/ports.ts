@@ -101,6 +101,11 @@ export interface ActionDraft extends Pick<Action, "atMs" | "details" | "key" | "
   readonly state: Pick<EventState, "dataTime" | "id" | "level" | "time">;
 }
 
+export interface TextQuery extends Pick<HistoryQuery, "sinceMs" | "untilMs"> {
+  /** In lower case. */
+  readonly text: string;
+}
+
 /** The actions of all members. */
 export interface ActionLog {
   /** False if the history is turned off. */
@@ -110,6 +115,11 @@ export interface ActionLog {
   /** Resolves when the actions are on disk, and on the members that respond. Never rejects. */
   record(drafts: readonly ActionDraft[]): Promise<void>;
   coverage(): Promise<Coverage>;
+  /**
+   * Returns the IDs of the alerts whose events or acknowledgements may contain the text. Returns
+   * `undefined` if that does not narrow a search.
+   */
+  idsWith(query: TextQuery): Promise<readonly string[] | undefined>;
   /** Starts watching all kinds of entries. A watch needs no cleanup. */
   watch(): Promise<HistoryWatch>;
 }

@@ -22,6 +22,9 @@ export interface PlannedStep {
   readonly at: Time;
 }
 
+/** Saves the forecast of an alert's planned steps if none of its handlers is wanted. */
+export type StepFilter = (step: Pick<PlannedStep, "handler">) => boolean;
+
 export interface AlertTimeline {
   readonly changes: readonly { readonly time: Time; readonly level: Level }[];
   readonly handlers: readonly HandlerEnd[];

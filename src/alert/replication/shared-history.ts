@@ -25,6 +25,7 @@ import type {
   Coverage,
   HistoryReads,
   HistoryWatch,
+  TextQuery,
 } from "../history/ports.ts";
 import { HISTORY_PULL_MS } from "../limits.ts";
 import { announceHistory } from "./calls/announce-history.ts";
@@ -131,6 +132,11 @@ export class SharedHistory implements ActionLog {
   async read(query: ActionQuery): Promise<readonly Action[]> {
     if (!query.isLocal) await this.#catchUp();
     return this.#deps.history.readActions(query);
+  }
+
+  async idsWith(query: TextQuery): Promise<readonly string[] | undefined> {
+    await this.#catchUp();
+    return this.#deps.history.idsWith(query);
   }
 
   async record(drafts: readonly ActionDraft[]): Promise<void> {

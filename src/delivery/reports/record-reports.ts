@@ -2,7 +2,7 @@
 
 import { RULES_TOPIC } from "#alert/events/event.ts";
 import type { Waiting } from "#alert/handlers/waits.ts";
-import type { PlannedStep } from "#alert/history/timeline.ts";
+import type { PlannedStep, StepFilter } from "#alert/history/timeline.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { due } from "../decision/due.ts";
 import { forecast, subjectsOf } from "../decision/forecast.ts";
@@ -109,9 +109,14 @@ export function* waitsOf(
 }
 
 /** Returns the notifications that will be sent unless the alert is acknowledged, earliest first. */
-export function plannedOf(context: FullContext, topic: string, id: string): PlannedStep[] {
+export function plannedOf(
+  context: FullContext,
+  topic: string,
+  id: string,
+  isWanted: StepFilter = () => true,
+): PlannedStep[] {
   const subjects = subjectsOf(context, topic, id);
-  if (subjects.length === 0) return [];
+  if (!subjects.some(({ handler }) => isWanted({ handler: handler.identity.id }))) return [];
   return [...forecast(context, subjects, context.clock.now().ms)]
     .map(([{ identity }, ms]) => ({ handler: identity.id, at: { ms: Math.round(ms), ns: 0 } }))
     .sort((a, b) => a.at.ms - b.at.ms);

@@ -1,5 +1,6 @@
 /** `/alerts/incident` and `/oncall/incidents`: incidents and their notes. An extension. */
 
+import { startOf } from "#alert/events/event.ts";
 import { alertDigest } from "#alert/history/firings.ts";
 import { CRITICAL, INFO } from "#alert/level.ts";
 import { authorOf } from "#auth/author.ts";
@@ -70,8 +71,10 @@ export const incidents = [
       throw badRequest(`unknown time zone ${JSON.stringify(zone)}`);
     const open = await openIncidents(rota, services, { minLevel: handoff ? CRITICAL : INFO, zone });
     const noted = open.slice(0, handoff ? HANDOFF_INCIDENTS_MAX : 0).map(async (incident) => {
+      const state = await services.topicReads.event(incident.topic, incident.id);
+      const alert = { ...incident, sinceMs: state && (state.incident?.since ?? startOf(state)).ms };
       // The history may be turned off, or may not have the alert yet.
-      const read = await services.incidents.read(incident, services).catch(() => undefined);
+      const read = await services.incidents.read(alert, services).catch(() => undefined);
       return { ...incident, note: read?.timeline.findLast(({ kind }) => kind === "note")?.text };
     });
     return { incidents: [...(await Promise.all(noted)), ...open.slice(noted.length)] };

@@ -395,3 +395,33 @@ test("skipping unwanted outcomes changes no other outcome, whatever the alert's 
   ];
   await fc.assert(property, { examples: [["a", [silenced, waiting, silenced]]] });
 });
+
+test("a text search names every alert that has the text, or declines", async () => {
+  const unit = fc.constantFrom("a", "B", "İ", "Σ", "σ", '"', "\\", "\n", " ", "😀", "\u2028");
+  const texts = fc.string({ unit, maxLength: 5 });
+  const property = fc.asyncProperty(texts, texts, texts, async (before, wanted, after) => {
+    const clock = clockAt();
+    const history = openHistory(clock);
+    const whole = before + wanted + after;
+    add(history, NOW_MS, { id: "1", message: whole });
+    add(history, NOW_MS, { id: whole, message: "" });
+    const text = wanted.toLowerCase();
+    const ids = await passing(history.idsWith({ text, sinceMs: 0, untilMs: Infinity }), clock);
+    if (ids !== undefined && whole.toLowerCase().includes(text))
+      expect(ids).toEqual(expect.arrayContaining(["1", whole]));
+  });
+  await fc.assert(property, { examples: [["a\n", "Σ", ""]] });
+});
+
+test("a search for a rare text leaves out other alerts, and loads only the parts of its own", async () => {
+  const clock = clockAt();
+  const history = openHistory(clock);
+  for (let i = 0; i < 3_000; i++)
+    add(history, NOW_MS + i, { id: `e${i}`, message: i === 7 ? "Disk FULL" : "fine" });
+  await history.flush();
+  const search = (text) => passing(history.idsWith({ text, sinceMs: 0, untilMs: Infinity }), clock);
+  expect([await search("disk full"), await search("fine")]).toEqual([["e7"], undefined]);
+  using loads = spyOn(StoredHistory.prototype, "read");
+  expect((await read(history, clock, { ids: ["e7"] })).events).toHaveLength(1);
+  expect(loads).toHaveBeenCalledTimes(1);
+});

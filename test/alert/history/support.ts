@@ -37,6 +37,7 @@ export const NO_ACTIONS: ActionLog = {
   isEnabled: false,
   read: async () => [],
   watch: async () => async () => true,
+  idsWith: async () => undefined,
   record: async () => {},
   coverage: async () => ({ sinceMs: 0, unreachable: [] }),
 };
