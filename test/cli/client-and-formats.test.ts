@@ -129,6 +129,7 @@ describe("definition files", () => {
 describe("the client", () => {
   test.each([
     ["http://bob:p%40ss@HOST", "Basic Ym9iOnBAc3M=", ""],
+    ["http://bob:%E2%82%AC@HOST", "Basic Ym9iOuKCrA==", ""],
     ["http://HOST?u=bob&p=x", null, "u=bob&p=x"],
     ["http://HOST/kapacitor/v1", null, ""],
   ])("%s", async (template, authorization, query) => {

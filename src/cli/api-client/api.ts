@@ -26,6 +26,7 @@ import {
 import { textOfHeader, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import { ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { UrlError } from "../errors.ts";
@@ -144,7 +145,7 @@ export class ApiClient {
     this.#authorization =
       url.username === ""
         ? token && `Bearer ${token}`
-        : `Basic ${btoa(`${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`)}`;
+        : basicAuthorization(decodeURIComponent(url.username), decodeURIComponent(url.password));
     for (const name of ["u", "p"]) {
       const value = url.searchParams.get(name);
       if (value !== null) this.#credentials.set(name, value);

@@ -12,6 +12,7 @@
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { jsonDocuments } from "#lib/formats/json-documents.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import { boundedText, type HttpOptions, httpRequest } from "../http.ts";
 import {
   CHUNK_BYTES_MAX,
@@ -217,9 +218,9 @@ export class InfluxHttp {
     const { bearer, token = "", username = "", password = "" } = this.#options;
     if (bearer !== undefined) return `Bearer ${bearer()}`;
     if (token !== "") return `Token ${token}`;
-    if (username !== "") return basic(username, password);
+    if (username !== "") return basicAuthorization(username, password);
     if (base.username === "") return undefined;
-    return basic(decodeURIComponent(base.username), decodeURIComponent(base.password));
+    return basicAuthorization(decodeURIComponent(base.username), decodeURIComponent(base.password));
   }
 }
 
@@ -230,10 +231,6 @@ export class InfluxHttp {
 function isGarbled({ path }: InfluxRequest, error: unknown): boolean {
   const code = errorCode(error);
   return path === "/write" && code === "Malformed_HTTP_Response";
-}
-
-function basic(username: string, password: string): string {
-  return `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
 }
 
 function tlsInit(tls: NonNullable<InfluxHttpOptions["tls"]>): Record<string, unknown> {

@@ -5,6 +5,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { jsonDocuments } from "#lib/formats/json-documents.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { type HttpOptions, httpRequest, truncatedText } from "../http.ts";
 import { SQL_ERROR_BYTES_MAX, SQL_PAGE_ROWS } from "../limits.ts";
@@ -61,10 +62,10 @@ function clickhouseRequest(request: SqlRequest, access: SqlAccess): Request {
       `param_${name}`,
       new Date(request[name].ms).toISOString().replace("T", " ").slice(0, -1),
     );
-  const login = Buffer.from(`${access.username}:${access.password}`).toString("base64");
+  const login = basicAuthorization(access.username, access.password);
   return {
     path: `?${params}`,
-    headers: access.username === "" ? {} : { Authorization: `Basic ${login}` },
+    headers: access.username === "" ? {} : { Authorization: login },
   };
 }
 

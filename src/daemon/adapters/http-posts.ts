@@ -15,6 +15,7 @@ import { connectionError } from "#handlers/http/http-sender.ts";
 import { redactSecrets, secretsOfUrl } from "#handlers/options/secrets.ts";
 import type { Clock } from "#lib/clock.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import { mergeHeaders } from "#lib/http/http-headers.ts";
 import { POST_MS_MAX, POST_RESPONSE_BYTES_MAX, ROW_TEMPLATE_BYTES_MAX } from "../limits.ts";
 
@@ -65,11 +66,11 @@ export class HttpPosts implements HttpPoster {
 
 function endpointOf(element: HttppostConfig): PostEndpoint {
   const { username, password } = element["basic-auth"];
-  const pair = Buffer.from(`${username}:${password}`).toString("base64");
+  const login = { Authorization: basicAuthorization(username, password) };
   const isNamed = username !== "" && password !== "";
   return {
     url: element.url,
-    headers: mergeHeaders(isNamed ? { Authorization: `Basic ${pair}` } : {}, element.headers),
+    headers: mergeHeaders(isNamed ? login : {}, element.headers),
     rowTemplate: element["row-template"] || readTemplate(element["row-template-file"]),
   };
 }

@@ -4,6 +4,7 @@ import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { HttpConfig, OAuth2Config } from "#alertmanager/receivers/http-config.ts";
 import { OauthToken, type PostForm } from "#clients/oauth-token.ts";
 import { permanentError } from "#clients/send-error.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import { BlockedAddress } from "../http/allowed-address.ts";
 import { fetchGuarded } from "../http/guarded-fetch.ts";
 import { FORM_HEADERS } from "../http/http-sender.ts";
@@ -28,7 +29,10 @@ export class Authorizer {
   async header(attempt: Attempt): Promise<string | undefined> {
     const { basic_auth, authorization, bearer_token, oauth2 } = this.#config;
     if (basic_auth !== undefined)
-      return basic(attempt.value(basic_auth.username), attempt.secret(basic_auth.password));
+      return basicAuthorization(
+        attempt.value(basic_auth.username),
+        attempt.secret(basic_auth.password),
+      );
     if (oauth2 !== undefined) return `Bearer ${await this.#token(oauth2, attempt).get()}`;
     const credentials = attempt.secret(authorization?.credentials ?? bearer_token);
     if (credentials === "") return undefined;
@@ -63,10 +67,6 @@ export class Authorizer {
   }
 }
 
-function basic(username: string, password: string): string {
-  return `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
-}
-
 /**
  * Token servers must accept the client's credentials as Basic authentication (RFC 6749), but some
  * accept them only in the form. This tries both.
@@ -87,7 +87,7 @@ function tokenRequest(services: HandlerServices, connection: Connection): PostFo
       return encodeURIComponent(form.get(name) ?? "");
     };
     const first = await post(rest, {
-      Authorization: basic(take("client_id"), take("client_secret")),
+      Authorization: basicAuthorization(take("client_id"), take("client_secret")),
     });
     if (first.status < 400 || first.status >= 429) return first;
     await first.body?.cancel();

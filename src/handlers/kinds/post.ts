@@ -19,6 +19,7 @@ import { type Given, option } from "#alert/options/option-schema.ts";
 import { withTimeout } from "#clients/http.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import { headerProblem, mergeHeaders } from "#lib/http/http-headers.ts";
 import { isSecretParameter } from "#lib/http/redact-url.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
@@ -314,6 +315,5 @@ function basicAuth(endpoint: SectionReader): Headers {
   const auth = endpoint.table("basic-auth");
   const [username, password] = [auth.text("username"), auth.text("password")];
   if (username === "" || password === "") return {};
-  const token = Buffer.from(`${username}:${password}`).toString("base64");
-  return { Authorization: `Basic ${token}` };
+  return { Authorization: basicAuthorization(username, password) };
 }

@@ -12,6 +12,7 @@ import type { Clock } from "#lib/clock.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { parseYaml } from "#lib/formats/yaml.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import { azureTargets } from "../discovery/azure.ts";
 import { awsOf, kubernetesOf } from "../discovery/cloud-access.ts";
@@ -92,7 +93,7 @@ const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S>
         server: `${scheme || "http"}://${address}`,
         headers: {
           ...(token === "" ? {} : { "X-Consul-Token": token }),
-          ...(username === "" ? {} : { Authorization: `Basic ${btoa(`${username}:${password}`)}` }),
+          ...(username === "" ? {} : { Authorization: basicAuthorization(username, password) }),
         },
         tls: { ...(await tlsOf(element)), serverName: element["ssl-server-name"] },
         tagSeparator: element["tag-separator"] || ",",

@@ -12,6 +12,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import type { Statistic } from "#lib/statistic.ts";
 import { SCRAPE_BYTES_MAX } from "../limits.ts";
 import { PointBatches } from "../point-batches.ts";
@@ -145,7 +146,7 @@ async function scrapeFunction(section: Section): Promise<ScraperOptions["ask"]> 
     bearer !== ""
       ? `Bearer ${bearer}`
       : username !== ""
-        ? `Basic ${btoa(`${username}:${password}`)}`
+        ? basicAuthorization(username, password)
         : "";
   const timeoutMs = milliseconds(section["scrape-timeout"]) || TIMEOUT_MS;
   return async (target, labels) => {
