@@ -60,12 +60,11 @@ export function snoozeAlerts(
   return acknowledgeAlerts(args, context);
 }
 
-/** `give back` and `hand` are the only names of these actions that released servers know. */
 export async function unacknowledgeAlerts(
   { rest, user }: Parsed & { readonly user?: string | undefined },
   context: CommandContext,
 ): Promise<void> {
-  const body = { action: "give back", user: user ?? userName(context.environment) } as const;
+  const body = { action: "unack", user: user ?? userName(context.environment) } as const;
   await postAck(await selectFiring(rest, context, true), body, context, () => "unacknowledged");
 }
 
@@ -74,7 +73,7 @@ export async function reassignAlert(
   context: CommandContext,
 ): Promise<void> {
   const [words, handler] = await splitLast(args, "a person or a handler ID", context);
-  const body = { ...userAndComment(args, context), action: "hand", handler } as const;
+  const body = { ...userAndComment(args, context), action: "reassign", handler } as const;
   const formatResult = (user: string) =>
     `reassigned to ${handler}; acknowledged by ${user} until someone else acknowledges it`;
   await postAck(await selectFiring(words, context), body, context, formatResult);

@@ -6,7 +6,7 @@
 import { Type } from "@sinclair/typebox";
 import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
 import { MemberSchema } from "#cluster/rpc/wire-member.ts";
-import { Count, convert, listOf, oneOf, Text } from "#lib/decoder.ts";
+import { Count, listOf, oneOf, Text } from "#lib/decoder.ts";
 import { Inventory } from "../doctor/inventory.ts";
 import { FAULTS, MemberFacts, PATH_CHECKS } from "../doctor/report.ts";
 
@@ -23,7 +23,7 @@ const Audit = Type.Object({
   hanging: Type.Optional(Count),
 });
 
-const WireCheck = Type.Object({
+const Check = Type.Object({
   to: MemberSchema,
   check: oneOf(PATH_CHECKS),
   address: Text,
@@ -31,12 +31,6 @@ const WireCheck = Type.Object({
   fault: Type.Optional(oneOf(FAULTS)),
   detail: Text,
   respondingId: Type.Optional(Text),
-});
-
-/** Released members name the responding member only in `detail`. */
-const Check = convert(WireCheck, (check) => {
-  const id = check.respondingId ?? /^member (\S+) answers there$/.exec(check.detail)?.[1];
-  return id === undefined ? check : { ...check, respondingId: id };
 });
 
 export const checkMembers = defineCall({

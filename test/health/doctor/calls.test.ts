@@ -75,9 +75,3 @@ test.each([
 ])("report %j is rejected", (payload) => {
   expect(() => checkMembers.parseAnswer(payload)).toThrow(WireError);
 });
-
-test("the responding member is read from the text of a released member's check", () => {
-  const old = { ...check, fault: "other-member", detail: `member ${ID} answers there` };
-  const { checks } = checkMembers.parseAnswer(sent({ ...report, checks: [old] }));
-  expect(checks[0]?.respondingId).toBe(ID);
-});
