@@ -5,8 +5,6 @@
  * written by `export`, and replaced with the server's secret before the file is planned.
  */
 
-import { isRecord } from "#lib/is-record.ts";
-
 export const variableOf = (text: string): string | undefined => /^\$\{env:(\w+)\}$/.exec(text)?.[1];
 export const storedIdOf = (text: string): string | undefined =>
   /^\$\{stored:(\w+)\}$/.exec(text)?.[1];
@@ -21,11 +19,4 @@ export function stringsIn(value: unknown): readonly string[] {
 
 export function variablesIn(value: unknown): readonly string[] {
   return stringsIn(value).flatMap((text) => variableOf(text) ?? []);
-}
-
-export function mapStrings(value: unknown, map: (text: string) => string): unknown {
-  if (typeof value === "string") return map(value);
-  if (Array.isArray(value)) return value.map((item) => mapStrings(item, map));
-  if (!isRecord(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, mapStrings(one, map)]));
 }

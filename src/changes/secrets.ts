@@ -6,9 +6,10 @@
  */
 
 import { type Sealed, shortHash } from "#apply/history/entry.ts";
+import { ADDRESS_KEY } from "#config/overrides/host-uses.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import { MASK } from "#lib/http/redact-url.ts";
-import { isRecord } from "#lib/is-record.ts";
+import { mapStrings } from "#lib/map-strings.ts";
 
 /** A body, and the same with masks. */
 export type Masked = readonly [plain: JsonRecord, masked: JsonRecord];
@@ -28,25 +29,10 @@ export interface Secret extends Hole {
   readonly text: string | undefined;
 }
 
-type Path = readonly string[];
-
-function mapStrings(
-  value: unknown,
-  map: (text: string, path: Path) => string,
-  path: Path = [],
-): unknown {
-  if (typeof value === "string") return map(value, path);
-  if (Array.isArray(value)) return value.map((one, i) => mapStrings(one, map, [...path, `${i}`]));
-  if (!isRecord(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [key, mapStrings(one, map, [...path, key])]),
-  );
-}
-
-const valueAt = (value: unknown, path: Path): unknown =>
+const valueAt = (value: unknown, path: readonly string[]): unknown =>
   path.reduce((found, key) => Object(found)[key], value);
 
-export function holesIn(masked: JsonRecord): readonly Hole[] {
+function holesIn(masked: JsonRecord): readonly Hole[] {
   const holes: Hole[] = [];
   const counts = new Map<string, number>();
   mapStrings(masked, (text, path) => {
@@ -150,7 +136,8 @@ export function fill(masked: JsonRecord, texts: readonly (string | undefined)[])
   return mapStrings(masked, (text) => text.replace(HOLE, replace)) as JsonRecord;
 }
 
-const ADDRESS_KEY = /^kind$|url|host|port|addr|server|broker|endpoint|workspace/i;
+const ADDRESS_OPTION = /^kind$|url|host|port|addr|server|broker|endpoint|workspace/i;
+const isAddress = (key: string): boolean => ADDRESS_OPTION.test(key) || ADDRESS_KEY.test(key);
 const ADDRESS_IN_SCRIPT = /'\w+:\/\/[^/?']*|\.(?:endpoint|workspace)\([^)]*/g;
 
 /** The addresses to which the options around a secret, or its script, may send it. */
@@ -159,7 +146,7 @@ export function addressesOf(body: JsonRecord, { path }: Hole): ReadonlySet<strin
   const scope = valueAt(body, path.slice(0, Math.max(0, path.indexOf("options"))));
   mapStrings(scope, (text, keys) => {
     const host = URL.parse(text)?.host;
-    if (host || keys.some((key) => ADDRESS_KEY.test(key))) found.add(host || text);
+    if (host || keys.some(isAddress)) found.add(host || text);
     for (const [address] of text.matchAll(ADDRESS_IN_SCRIPT))
       found.add(address.replace(/\/\/.*@/, "//"));
     return text;

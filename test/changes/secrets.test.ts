@@ -124,3 +124,16 @@ test("putting the current secrets into a masked script gives that script", () =>
     }),
   );
 });
+
+test.each([
+  ["asks for the password", { scheme: "https" }, ["password"]],
+  ["asks for the password", { "discoverer-id": "b" }, ["password"]],
+  ["keeps the password", { "metrics-path": "/b" }, []],
+])("an undo %s of a scraper after the change %j", async (_, set, missing) => {
+  const world = await changeWorld();
+  const add = { name: "s", db: "d", rp: "r", username: "u", password: "hunter", scheme: "http" };
+  await world.must("POST /config/scraper", { add: { ...add, "discoverer-id": "a" } });
+  await world.must("POST /config/scraper/s", { set });
+  const plan = await world.must(`POST /changes/${await world.last()}/preview`, { undo: true });
+  expect(plan["missing-secrets"]).toEqual(missing);
+});

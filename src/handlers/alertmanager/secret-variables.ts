@@ -9,12 +9,12 @@ import type { Handler, HandlerKind, HandlerServices } from "#alert/handlers/hand
 import type { IntegrationOptions } from "#alertmanager/integration.ts";
 import {
   isReference,
-  mapStrings,
   storedIdOf,
   stringsIn,
   variableOf,
   variablesIn,
 } from "#alertmanager/secret-references.ts";
+import { mapStrings } from "#lib/map-strings.ts";
 import { sectionElements } from "../options/section-reader.ts";
 
 type Options = Partial<IntegrationOptions>;
