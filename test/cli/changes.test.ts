@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { LoadDirectory } from "#apply/load/load-directory.ts";
+import { DEFAULT_RULE_SETTINGS } from "#rules/prometheus/rule-settings.ts";
 import { DefinitionWorld } from "./apply/world.ts";
 
 const handler = (token, repeat) =>
@@ -56,4 +57,35 @@ test("the load directory's changes are listed once, however often it is loaded",
     expect.stringContaining("changed"),
     expect.stringContaining("created"),
   ]);
+});
+
+test("an edit of a recording rule is listed under its group, shown as a difference, and undone", async () => {
+  await using world = await DefinitionWorld.clustered();
+  world.services.ruleSettings = () => ({
+    ...DEFAULT_RULE_SETTINGS,
+    "record-rules": ["prometheus"],
+  });
+  const id = "node.cpu.recording-rules";
+  const scripts = [];
+  for (const expr of ["max(load)", "min(load)"]) {
+    const rules = `[{record: "load:max", expr: "${expr}"}, {alert: Busy, expr: "load:max > 5"}]`;
+    world.write({ "git/rules/node.yml": `groups: [{name: cpu, rules: ${rules}}]` });
+    expect(await world.run("apply DIR/git")).toMatchObject({ code: 0 });
+    await world.services.settle();
+    scripts.push(world.services.tasks.get(id).script);
+  }
+  const { changes } = JSON.parse((await world.run("changes -output json")).out);
+  expect(changes.map(({ name, verb }) => `${verb} ${name}`).sort()).toEqual([
+    `change ${id}`,
+    "create node.cpu.Busy",
+    `create ${id}`,
+  ]);
+  const { out } = await world.run(`changes show ${changes[0].id}`);
+  expect(out).toMatch(/^- +\.record\('load:max', 'max\(load\)'\)\n\+ +\.record.*'min\(load\)'/m);
+  expect((await world.run(`changes undo ${changes[0].id}`)).out).toEndWith("restored\n");
+  await world.services.settle();
+  expect(world.services.tasks.get(id)).toMatchObject({ script: scripts[0], status: "enabled" });
+  expect((await world.run("diff DIR/git")).err).toContain(`this undoes edits of task ${id}`);
+  await world.run("export DIR/git");
+  expect(await Bun.file(`${world.directory}/git/rules/node.yml`).text()).toContain("max(load)");
 });
