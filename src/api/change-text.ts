@@ -2,7 +2,7 @@
 
 import type { ChangeDetails, ChangeEntry } from "./changes.ts";
 
-export const KIND_NAMES: Readonly<Record<ChangeEntry["kind"], string>> = {
+export const KIND_NAMES = {
   task: "rule",
   template: "template",
   handler: "handler",
@@ -15,7 +15,9 @@ export const KIND_NAMES: Readonly<Record<ChangeEntry["kind"], string>> = {
   override: "settings",
   user: "user",
   token: "token",
-};
+} as const;
+
+export const CHANGE_KINDS = Object.keys(KIND_NAMES) as (keyof typeof KIND_NAMES)[];
 
 const VIA = {
   ui: "in the web UI",

@@ -1,26 +1,14 @@
 /** The history of changes to definitions, settings, users and tokens. */
 
 import type { Static } from "@sinclair/typebox";
+import { CHANGE_KINDS } from "./change-text.ts";
 import { ChangedFile } from "./definitions.ts";
 import { type Endpoints, flag, PAGING, query, TIME_RANGE } from "./endpoint.ts";
 import { boolean, oneOf, string, time } from "./scalars.ts";
 import { list, map, named, object, optional } from "./schema.ts";
 
 const kind = oneOf(
-  [
-    "task",
-    "template",
-    "handler",
-    "alertmanager",
-    "person",
-    "rota",
-    "plan",
-    "check-in",
-    "alert-source",
-    "override",
-    "user",
-    "token",
-  ],
+  CHANGE_KINDS,
   "The kind of definition. `alertmanager` means the routes, `plan` a recurring silence, and `override` the settings of one configuration entry.",
 );
 

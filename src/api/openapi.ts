@@ -20,6 +20,11 @@ const SECURITY_SCHEMES = {
   },
 };
 
+const PRECONDITIONS = {
+  "If-Match": string("Writes only if the definition still has this ETag."),
+  "If-None-Match": string("With `*`, writes only if the definition does not exist."),
+};
+
 export function openApiDocument(version: string) {
   const schemas: Components = {};
   const paths: Record<string, Record<string, OpenApiOperation>> = {};
@@ -74,6 +79,9 @@ function describe(operation: Operation, tag: string, components: Components) {
   const inQuery = Object.entries(query?.properties ?? {}).map(([name, schema]) =>
     parameter(name, "query", schema),
   );
+  const inHeaders = Object.entries(412 in operation.statuses ? PRECONDITIONS : {}).map(
+    ([name, schema]) => parameter(name, "header", schema),
+  );
   const responses = Object.entries(operation.statuses).map(
     ([status, description]) =>
       [status, { description, content: contentOf(Number(status)) }] as const,
@@ -85,7 +93,7 @@ function describe(operation: Operation, tag: string, components: Components) {
     summary,
     "x-access": operation.access,
     ...(operation.atRoot && { "x-at-root": true }),
-    parameters: [...inPath, ...inQuery],
+    parameters: [...inPath, ...inQuery, ...inHeaders],
     requestBody: body && { required: true, content: content(body, consumes, examples?.body) },
     responses: Object.fromEntries([...responses, ["default", otherError] as const]),
   };

@@ -1,7 +1,9 @@
 /** Endpoints with their defaults filled in, for the router and the OpenAPI document. */
 
+import type { ChangeEntry } from "./changes.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { type EndpointKey, endpoints } from "./endpoints.ts";
+import { acceptsPreconditions, kindServedBy } from "./tracked-endpoints.ts";
 
 export interface Operation extends Endpoint {
   readonly method: string;
@@ -10,6 +12,8 @@ export interface Operation extends Endpoint {
   readonly status: number;
   /** Every documented status with its meaning. */
   readonly statuses: Readonly<Record<number, string>>;
+  /** The kind of definition that the endpoint reads or writes. */
+  readonly tracked: ChangeEntry["kind"] | undefined;
 }
 
 const ERRORS: Readonly<Record<number, string>> = {
@@ -32,7 +36,10 @@ export function operationOf(key: EndpointKey): Operation {
     [status]: "Success.",
     ...(endpoint.cacheable && { 304: "If-None-Match matches the current ETag." }),
     ...Object.fromEntries(errors.map((error) => [error, ERRORS[error] ?? "Error."])),
+    ...(acceptsPreconditions(key) && {
+      412: "If-Match or If-None-Match does not hold. Nothing was changed.",
+    }),
     ...endpoint.statuses,
   };
-  return { ...endpoint, method, path, pattern, status, statuses };
+  return { ...endpoint, method, path, pattern, status, statuses, tracked: kindServedBy(key) };
 }

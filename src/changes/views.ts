@@ -54,33 +54,20 @@ export async function entriesJson(
   const lost = new Map<string, ReadonlySet<string>>();
   const shown: ChangeEntry[] = [];
   for (const entry of entries) {
-    const {
-      id,
-      atMs,
-      kind,
-      key,
-      verb,
-      user,
-      address,
-      via = "apply",
-      batch,
-      comment,
-      restores,
-      member,
-    } = entry;
+    const { id, kind, key, member } = entry;
     const lineage = JSON.stringify([kind, key, member]);
     if (!lost.has(lineage)) lost.set(lineage, await lostChanges(entry, services));
     shown.push({
       id,
-      time: formatTime(atMs, 0),
+      time: formatTime(entry.atMs, 0),
       kind,
       name: kind === "token" ? entry.name : nameOf(entry),
-      verb,
-      author: authorOf({ user, address }),
-      via,
-      batch,
-      ...(comment && { comment }),
-      ...(restores && { restores }),
+      verb: entry.verb,
+      author: authorOf(entry),
+      via: entry.via ?? "apply",
+      batch: entry.batch,
+      ...(entry.comment && { comment: entry.comment }),
+      ...(entry.restores && { restores: entry.restores }),
       ...(member && { member }),
       ...(lost.get(lineage)?.has(id) && { lost: true }),
     });

@@ -33,7 +33,7 @@ import {
   stableUri,
 } from "./middleware/request-path.ts";
 import { ResponseCache } from "./middleware/response-cache.ts";
-import { editTracked, kindServedBy, readTagged } from "./middleware/tracked-edits.ts";
+import { editTracked, readTagged } from "./middleware/tracked-edits.ts";
 import { bodyValidator, queryValidator } from "./middleware/validate.ts";
 import { recordRejection } from "./middleware/write-errors.ts";
 import { pagerAt, pagerErrorResponse, rejectUnsupported } from "./pagers/pager-errors.ts";
@@ -67,12 +67,6 @@ interface Shared {
 
 interface RequestScope extends Shared {
   readonly visit: RoutedVisit;
-}
-
-/** The kind of the definition that an endpoint serves, for its owner and for its history. */
-interface Kinds {
-  readonly owned: ReturnType<typeof kindEditedBy>;
-  readonly tracked: ReturnType<typeof kindServedBy>;
 }
 
 const CONFIG = { strictPath: true, handler: { standardHostname: false } };
@@ -174,11 +168,6 @@ function plainUrl(request: Request): Request {
 function addRoute(plugin: Elysia, route: Route): void {
   const operation = operationOf(route.key);
   const { method, path, pattern, query, body, consumes } = operation;
-  const withKinds = {
-    ...operation,
-    owned: kindEditedBy(route.key),
-    tracked: kindServedBy(route.key),
-  };
   const validators = {
     ...(query && { query: queryValidator(query) }),
     ...(body && consumes === undefined && !route.readsBody && { body: bodyValidator(body, route) }),
@@ -224,7 +213,7 @@ function addRoute(plugin: Elysia, route: Route): void {
         const warnings: string[] = [];
         const warn = (...more: readonly string[]): void => void warnings.push(...more);
         const call = Object.assign(callOf(request), { query, body, warn });
-        const response = await respond(route, withKinds, call, shared);
+        const response = await respond(route, operation, call, shared);
         const warning = warnings.filter(Boolean).join("; ");
         if (warning !== "") response.headers.set(WARNING_HEADER, headerText(warning));
         return response;
@@ -236,14 +225,14 @@ function addRoute(plugin: Elysia, route: Route): void {
 
 async function respond(
   route: Route,
-  operation: Operation & Kinds,
+  operation: Operation,
   call: Parameters<typeof editOwned>[1] & Target,
   { services, cache, throttle }: Shared,
 ): Promise<Response> {
   const isList = operation.method === "GET" && !/\/[:*][^/]*$/.test(operation.pattern);
   const turn = isList ? throttle.acquire() : undefined;
   if (turn !== undefined) await turn;
-  const { owned, tracked } = operation;
+  const { tracked } = operation;
   const handle = async (): Promise<unknown> => route.handler(call, services);
   if (operation.owner !== undefined) authorizeTarget(operation.owner, call, services);
   if (!isAudited(operation)) {
@@ -252,6 +241,7 @@ async function respond(
     return operation.cacheable ? cache.respond(call, run) : run();
   }
   try {
+    const owned = kindEditedBy(route.key);
     const edit = owned ? () => editOwned(owned, call, services, handle) : handle;
     const result = tracked
       ? await editTracked(tracked, call, services, edit)

@@ -49,6 +49,20 @@ test("every example matches its schema", () => {
   ).toEqual([]);
 });
 
+test("a write of a definition lists its preconditions and status 412, and other operations do not", () => {
+  const conditionsOf = (path, method) => {
+    const { parameters, responses } = document.paths[`/kapacitor/v1${path}`][method];
+    const headers = parameters.filter((one) => one.in === "header").map(({ name }) => name);
+    return [...headers, ...Object.keys(responses).filter((status) => status === "412")];
+  };
+  const all = ["If-Match", "If-None-Match", "412"];
+  expect(conditionsOf("/tasks/{id}", "delete")).toEqual(all);
+  expect(conditionsOf("/config/{section}/{element}", "post")).toEqual(all);
+  expect(conditionsOf("/alerts/routes/file", "patch")).toEqual(all);
+  expect(conditionsOf("/tasks/{id}", "get")).toEqual([]);
+  expect(conditionsOf("/write", "post")).toEqual([]);
+});
+
 test("the committed document describes what the server does", async () => {
   const committed = await Bun.file(join(import.meta.dir, "../../docs/openapi.json")).json();
   expect({ ...committed, info: document.info }, "run ./scripts/tidy").toEqual(document);

@@ -23,7 +23,7 @@ export async function currentVersions(
 }
 
 /** Swaps are responses, like silences, and leave a rota by themselves when they end. */
-export function withoutSwaps(version: Version): Version {
+function withoutSwaps(version: Version): Version {
   if (version === null) return null;
   const { swaps: _, "prune-swaps": __, ...body } = version.body;
   return { ...version, body };

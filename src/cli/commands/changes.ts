@@ -1,7 +1,14 @@
 /** `changes`: the history of definitions, and restoring a version. Not in upstream. */
 
-import { authorText, changeText, KIND_NAMES, LOST, WITHHELD } from "#api/change-text.ts";
-import type { ChangeDetails, ChangeEntry } from "#api/changes.ts";
+import {
+  authorText,
+  CHANGE_KINDS,
+  changeText,
+  KIND_NAMES,
+  LOST,
+  WITHHELD,
+} from "#api/change-text.ts";
+import type { ChangeDetails } from "#api/changes.ts";
 import { boolean, type Parsed, positional, repeatable, string } from "../arguments/definitions.ts";
 import { PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
 import { type Command, type CommandContext, command, verb } from "../command.ts";
@@ -10,11 +17,9 @@ import { printMessage, printWarning } from "../output/messages.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 
-const KINDS = Object.keys(KIND_NAMES) as ChangeEntry["kind"][];
-
 const LIST_ARGS = {
   ...PERIOD_ARGS,
-  kind: string("KIND", `One of ${KINDS.join(", ")}.`),
+  kind: string("KIND", `One of ${CHANGE_KINDS.join(", ")}.`),
   id: string("ID", "The ID of a definition, or a glob pattern. A handler is TOPIC/ID."),
   author: string("NAME", "Only the changes of this user."),
   limit: string("N", "Maximum number of changes. Default: 100."),
@@ -66,9 +71,9 @@ function paramsOf({ rest: [id, extra] }: Parsed): { readonly id: string } {
 async function list(args: Parsed<typeof LIST_ARGS>, context: CommandContext): Promise<void> {
   const { api, environment } = context;
   if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}; use -id`);
-  const kind = KINDS.find((one) => one === args.kind || KIND_NAMES[one] === args.kind);
+  const kind = CHANGE_KINDS.find((one) => one === args.kind || KIND_NAMES[one] === args.kind);
   if (args.kind !== undefined && kind === undefined)
-    throw new UsageError(`-kind must be one of ${KINDS.join(", ")}`);
+    throw new UsageError(`-kind must be one of ${CHANGE_KINDS.join(", ")}`);
   if (!/^\d+$/.test(args.limit ?? "0")) throw new UsageError("-limit must be a number");
   const [since, until] = [args.since, args.until].map(
     (one) => one && readPastTime(one, environment),

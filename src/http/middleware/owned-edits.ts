@@ -1,11 +1,12 @@
 /** Warns when a request edits a definition that has an owner, and keeps the owners up to date. */
 
 import type { EndpointKey } from "#api/endpoints.ts";
+import { kindServedBy } from "#api/tracked-endpoints.ts";
 import { readCurrent, selectionOf } from "#apply/current.ts";
 import type { Kind } from "#definitions/kinds/registry.ts";
 import { KINDS } from "#definitions/kinds/registry.ts";
 import type { HttpServices } from "../services.ts";
-import { type EditCall, keysOf, kindServedBy } from "./tracked-edits.ts";
+import { type EditCall, keysOf } from "./tracked-edits.ts";
 
 export function kindEditedBy(endpoint: EndpointKey): Kind | undefined {
   if (endpoint === "DELETE /alerts/silences/:id" || endpoint === "DELETE /api/v2/silence/:id")

@@ -1,6 +1,5 @@
 /** Gives the endpoints of single definitions their entity tags, preconditions and history. */
 
-import type { EndpointKey } from "#api/endpoints.ts";
 import {
   type ChangeKind,
   checksumOf,
@@ -25,36 +24,6 @@ import { checkPreconditions, isConditional, originOf, withTag } from "./precondi
 export interface EditCall extends RouteRequest {
   readonly params: Readonly<Record<string, string>>;
   readonly body: unknown;
-}
-
-const HANDLERS = "/alerts/topics/:topic/handlers";
-const item = <P extends string, M extends string>(path: P, ...methods: readonly M[]) =>
-  methods.map((method) => `${method} ${path}` as const);
-
-/** `apply` and the route editor save through a transaction, which records their changes. */
-const ENDPOINTS: Readonly<Record<ChangeKind, readonly EndpointKey[]>> = {
-  task: ["POST /tasks", ...item("/tasks/:id", "GET", "PATCH", "DELETE")],
-  template: ["POST /templates", ...item("/templates/:id", "GET", "PATCH", "DELETE")],
-  handler: [`POST ${HANDLERS}`, ...item(`${HANDLERS}/:id`, "GET", "PUT", "PATCH", "DELETE")],
-  person: item("/people/:id", "GET", "PUT", "PATCH", "DELETE"),
-  rota: item("/rotas/:id", "GET", "PUT", "DELETE"),
-  plan: item("/silences/plans/:id", "GET", "PUT", "DELETE"),
-  alertmanager: ["DELETE /alerts/routes"],
-  "check-in": ["DELETE /check-ins/:job"],
-  "alert-source": [],
-  override: item("/config/:section", "GET", "POST"),
-  user: [
-    "POST /users",
-    ...item("/users/:name", "GET", "PATCH", "DELETE"),
-    "PUT /sessions/password",
-  ],
-  token: ["POST /tokens", "DELETE /tokens/:id"],
-};
-
-export function kindServedBy(endpoint: EndpointKey): ChangeKind | undefined {
-  return (Object.keys(ENDPOINTS) as ChangeKind[]).find((kind) =>
-    ENDPOINTS[kind].includes(endpoint),
-  );
 }
 
 /** The keys that a request can change. Preconditions apply to the first. A rename has two. */

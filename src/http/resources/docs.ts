@@ -32,9 +32,13 @@ function page(version: string): Response {
 
 function entry(method: string, path: string, operation: OpenApiOperation): string {
   const { operationId, summary, parameters, requestBody, responses } = operation;
-  const query = parameters
-    .filter((one) => one.in === "query")
-    .map(({ name, description = "", schema }): Row => [name, description, JSON.stringify(schema)]);
+  const [query = [], headers = []] = ["query", "header"].map((place) =>
+    parameters
+      .filter((one) => one.in === place)
+      .map(
+        ({ name, description = "", schema }): Row => [name, description, JSON.stringify(schema)],
+      ),
+  );
   const statuses = Object.entries(responses).map(
     ([status, { description }]): Row => [status, description],
   );
@@ -42,7 +46,7 @@ function entry(method: string, path: string, operation: OpenApiOperation): strin
   const success = Object.values(responses)[0]?.content;
   return `<details><summary><b>${method.toUpperCase()}</b> <code>${html(path)}</code> ${html(summary)}</summary>
 <p>Operation ID: <code>${operationId}</code>. Access: <code>${operation["x-access"]}</code>.${atRoot}</p>
-${rows("Query", query)}${json(requestBody?.content)}${rows("Responses", statuses)}${json(success)}</details>`;
+${rows("Query", query)}${rows("Headers", headers)}${json(requestBody?.content)}${rows("Responses", statuses)}${json(success)}</details>`;
 }
 
 const json = (value: unknown): string =>

@@ -31,7 +31,8 @@ export function operationsAt(method: string, path: string): Operation[] {
 /** Returns how a response differs from its schema, including properties that the schema lacks. */
 export function mismatchOf(operation: Operation, status: number, text: string): string | undefined {
   if (operation.textErrors?.includes(status) && !text.startsWith("{")) return undefined;
-  if (status < 400 && !(status in operation.statuses)) return `${status} is not documented`;
+  if ((status < 400 || status === 412) && !(status in operation.statuses))
+    return `${status} is not documented`;
   const error = operation.error ?? ErrorBody;
   const isEmpty = status === 204 || status === 304;
   const schema = status >= 400 ? error : isEmpty ? undefined : operation.response;
