@@ -8,7 +8,8 @@
 import type { TProperties } from "@sinclair/typebox";
 import type { Delivery, Handler, HandlerServices } from "#alert/handlers/handler.ts";
 import type { Outcome } from "#alert/handlers/outcome.ts";
-import { type Given, inherited } from "#alert/options/option-schema.ts";
+import { OK } from "#alert/level.ts";
+import { type Given, inherited, type OptionSchema } from "#alert/options/option-schema.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, sendWithChart } from "./chart/attach.ts";
@@ -180,6 +181,25 @@ export function serviceHandler<P extends TProperties>(
     },
     receivers: () => receiversOf(services, kind),
     missingSecret: () => missingCredential(services, kind),
+    whyUnsendable(event) {
+      const section = elementOf(services, kind);
+      if ("kind" in section) return section.error;
+      const missing = missingCredential(services, kind);
+      // The result of a template depends on the alert.
+      const isTemplate = ([name, { isDestination }]: [string, OptionSchema]): boolean =>
+        isDestination === true && String(kind.given[name] || section.text(name)).includes("{{");
+      if (missing !== undefined || Object.entries(kind.declared).some(isTemplate)) return missing;
+      try {
+        const delivery = { event, previousLevel: OK };
+        const options = optionValues(kind.declared, kind.given, section, delivery);
+        const plain = { delivery, event, section, message: undefined, chart: undefined };
+        const built = buildRequest({ ...options, ...plain });
+        return "error" in built ? built.error : undefined;
+      } catch {
+        // Another template does not fit this event.
+        return undefined;
+      }
+    },
     send: (delivery, signal) =>
       rejectingTemplateErrors(async () => {
         const section = elementOf(services, kind);

@@ -1,12 +1,12 @@
 /** Reports whether the people on call have a contact method that wakes them. */
 
-import { contactOf, methodName } from "#alert/handlers/receiver-name.ts";
+import { methodName } from "#alert/handlers/receiver-name.ts";
 import type { ReadinessFinding, ReadinessPerson } from "#api/readiness.ts";
 import { bestOf, type Wakes, wakesInTime, wakesOf } from "#domain/waking.ts";
 import { formatTime } from "#lib/time.ts";
-import { contactMethodId, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { contactMethodOf, type PersonDefinition } from "#oncall/person.ts";
 import type { ReadinessDeps } from "./ports.ts";
+import type { Senders } from "./senders.ts";
 import { ringingAdvice } from "./waking-paths.ts";
 
 export interface PeopleReport {
@@ -18,37 +18,14 @@ export interface PeopleReport {
 const wakesByDesign = (method: PersonDefinition["ways"][number]): Wakes =>
   wakesInTime({ ...method, afterMs: contactMethodOf(method).afterMs });
 
-export async function reportPeople({
-  delivery,
-  handlerStates,
-  oncall,
-}: ReadinessDeps): Promise<PeopleReport> {
+export function reportPeople({ oncall }: ReadinessDeps, senders: Senders): PeopleReport {
   const needed = oncall.pagedForCritical();
   const paged = oncall.people().filter(({ id }) => needed.has(id));
-  const { states } = paged.length === 0 ? { states: [] } : await handlerStates.read();
-  const sent = new Map<string, number>();
-  const failures = new Map<string, string>();
-  for (const { id, reason, sentMs, source } of states) {
-    const contact = source === "configuration" ? undefined : contactOf(id);
-    const key = `${contact?.who} ${contact?.way}`;
-    if (contact === undefined) continue;
-    sent.set(key, Math.max(sentMs, sent.get(key) ?? 0));
-    if (reason !== "") failures.set(key, reason);
-  }
-  // These also have the requests that hang, and the handlers of shift reminders.
-  const direct = new Map<string, string>();
-  for (const { id, reason, topic } of delivery.stuckHandlers()) {
-    const contact = contactOf(id);
-    if (topic === PEOPLE_TOPIC) direct.set(id, reason);
-    else if (contact !== undefined) failures.set(`${contact.who} ${contact.way}`, reason);
-  }
-  const people = paged.map(({ id, name, ways }): ReadinessPerson => {
+  const people = paged.map((person): ReadinessPerson => {
+    const { id, name, ways } = person;
     const methods = ways.map((method, i) => {
-      const sentMs = sent.get(`${id} ${i}`) ?? 0;
-      const error =
-        oncall.whyUnusable(method) ??
-        failures.get(`${id} ${i}`) ??
-        direct.get(contactMethodId(id, i));
+      const sentMs = senders.lastPageMs(id, i);
+      const error = senders.errorOfMethod(person, i);
       return {
         name: methodName(method),
         after: method.after ?? "0s",

@@ -9,6 +9,7 @@ import { heartbeatFindings } from "./heartbeat.ts";
 import { reportPeople } from "./people.ts";
 import type { ReadinessDeps, VisibleTokens } from "./ports.ts";
 import { reportRules } from "./rules.ts";
+import { readSenders } from "./senders.ts";
 import {
   backupInformation,
   dataInformation,
@@ -23,10 +24,9 @@ export async function readinessOf(
   deps: ReadinessDeps,
 ): Promise<Readiness> {
   const firing = (await deps.topicReads.events(RULES_TOPIC, INFO)) ?? [];
-  const [rules, people] = await Promise.all([
-    reportRules(deps, tokens, firing),
-    reportPeople(deps),
-  ]);
+  const senders = await readSenders(deps);
+  const rules = await reportRules(deps, tokens, firing, senders);
+  const people = reportPeople(deps, senders);
   const nowMs = deps.clock.now().ms;
   // A gap in a rota does not fail `doctor`, but it is a time at which nobody is woken.
   const isOfRota = ({ check }: Problem): boolean => check === "rota";

@@ -8,11 +8,13 @@ import { compareBytes } from "#lib/formats/json.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import { inhibitionOf } from "#routes/inhibition.ts";
+import { SeenData } from "#rules/lint/seen-data.ts";
 import { CHECKED_INPUTS_MAX } from "./limits.ts";
 import type { Note } from "./outcome.ts";
 import type { ReadinessDeps, VisibleTokens } from "./ports.ts";
 import { type Sampled, sampleCheckIns, sampleRule, sampleSources } from "./samples.ts";
 import { SeenLabels } from "./seen-labels.ts";
+import type { Senders } from "./senders.ts";
 import { postedSeverities, severityInformation, type UsedSeverity } from "./severities.ts";
 import { type Verdict, Verdicts } from "./verdicts.ts";
 
@@ -41,15 +43,17 @@ export async function reportRules(
   deps: ReadinessDeps,
   tokens: VisibleTokens,
   firing: readonly EventState[],
+  senders: Senders,
 ): Promise<RuleReport> {
   const slice = new TimeSlice(deps.clock);
   const seen = await SeenLabels.read(deps, slice);
-  const verdicts = new Verdicts(deps, seen.names, await inhibitionOf(deps));
+  const verdicts = new Verdicts(deps, seen.names, await inhibitionOf(deps), senders);
+  const received = new SeenData(deps.engine);
   const [rules, results]: [ReadinessRule[], Result[]] = [[], []];
   const notes: (Note & AlertOrigin)[] = [];
   const severities: UsedSeverity[] = [...postedSeverities(firing)];
   const add = async (
-    { kind, name, samples, severity, title }: Sampled,
+    { kind, name, samples, severity, title, doubt }: Sampled,
     isDisabled = false,
   ): Promise<void> => {
     const all = await slice.map(samples, (sample) => ({
@@ -62,7 +66,7 @@ export async function reportRules(
     const own = merged(all).map((one) => ({ ...one, kind, name }));
     results.push(...own.filter(({ wakes }) => wakes !== "yes"));
     const texts = own.map(({ labels, text }) => `${subjectOf(labels)} ${text}`);
-    rules.push({
+    const rule: ReadinessRule = {
       kind,
       name,
       wakes: own[0]?.wakes ?? "never-critical",
@@ -71,7 +75,14 @@ export async function reportRules(
       routes: [...new Set(all.flatMap(({ routes = [] }) => routes))],
       woken: [...new Set(all.flatMap(({ wakes, woken }) => (wakes === "yes" && woken) || []))],
       ...(kind === "rule" && { data: isDisabled ? "disabled" : "not-checked" }),
-    });
+    };
+    const isInDoubt = doubt !== undefined && !isDisabled;
+    rules.push(isInDoubt ? inDoubt(rule, doubt) : rule);
+    if (isInDoubt) {
+      const advice =
+        "correct the value; if it is expected to appear later, add .optionalInput() to the alert";
+      notes.push({ kind, name, advice, text: doubt, isInformation: true });
+    }
     const ownNotes = new Map(all.flatMap((one) => one.notes ?? []).map((one) => [one.text, one]));
     for (const note of ownNotes.values()) notes.push({ ...note, kind, name });
     if (severity !== undefined && !isDisabled) severities.push({ kind, name, severity });
@@ -80,7 +91,10 @@ export async function reportRules(
   const readDbrps = new Set<string>();
   for (const tasks of deps.tasks.slices({ pattern: "", offset: 0, limit: -1 }))
     for (const task of tasks) {
-      const [sampled, isEnabled] = [sampleRule(task, seen, deps), task.status === "enabled"];
+      const [sampled, isEnabled] = [
+        sampleRule(task, seen, received, deps),
+        task.status === "enabled",
+      ];
       if (isEnabled) for (const dbrp of task.dbrps) readDbrps.add(formatDbrp(dbrp));
       await (sampled ? add(sampled, !isEnabled) : slice.yieldIfDue());
     }
@@ -121,11 +135,14 @@ async function withInputs(
     if (input === undefined) return given;
     const { reason, state = "unknown" } = input;
     if (state === "working") return { ...given, data: state };
-    const rule: ReadinessRule = { ...given, data: state, "data-reason": reason };
-    if (rule.wakes !== "yes") return rule;
-    const doubt = `the rule may not be able to fire: ${reason}`;
-    return { ...rule, wakes: "unknown", results: [doubt, ...rule.results] };
+    return inDoubt({ ...given, data: state, "data-reason": reason }, reason);
   });
+}
+
+function inDoubt(rule: ReadinessRule, reason: string): ReadinessRule {
+  if (rule.wakes !== "yes") return rule;
+  const doubt = `the rule may not be able to fire: ${reason}`;
+  return { ...rule, wakes: "unknown", results: [doubt, ...rule.results] };
 }
 
 function rankOf({ wakes }: Pick<ReadinessRule, "wakes">): number {

@@ -14,6 +14,8 @@ import {
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { JOB_ALERTS, labelsOfJob } from "#posted-alerts/check-ins.ts";
 import { sourceRecords } from "#posted-alerts/sources/definition.ts";
+import { alertInputs, levelTagTests } from "#rules/lint/data-advisories.ts";
+import type { SeenData } from "#rules/lint/seen-data.ts";
 import { ruleTitleOf } from "#rules/rule-title.ts";
 import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
@@ -33,12 +35,15 @@ export interface Sampled extends AlertOrigin {
   /** The `severity` label of a Prometheus rule that only warns. */
   readonly severity?: string | undefined;
   readonly title?: RuleTitle | undefined;
+  /** Why a critical condition cannot hold for the series received so far. */
+  readonly doubt?: string | undefined;
 }
 
 /** Returns `undefined` for a task without an alert node. */
 export function sampleRule(
   task: StoredTask,
   seen: SeenLabels,
+  received: SeenData,
   deps: ReadinessDeps,
 ): Sampled | undefined {
   const targets = alertTargets(task, deps);
@@ -71,7 +76,12 @@ export function sampleRule(
     critical.length === 0
       ? targets.find(({ tags }) => "alertname" in tags)?.tags["severity"]
       : undefined;
-  return { kind: "rule", name: task.id, samples, severity, title: ruleTitleOf(targets[0]?.node) };
+  const testsTags = critical.some(({ node }) => levelTagTests(node, "crit").length > 0);
+  const [doubt] = (testsTags ? alertInputs(task, received, deps.language) : []).flatMap(
+    ({ unmetCritical }) => unmetCritical ?? [],
+  );
+  const title = ruleTitleOf(targets[0]?.node);
+  return { kind: "rule", name: task.id, samples, severity, title, doubt };
 }
 
 export function sampleCheckIns({ checkIns, receivedAlerts }: ReadinessDeps): readonly Sampled[] {

@@ -14,6 +14,7 @@ import { missedRoute, pages } from "#routes/missed-route.ts";
 import type { Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
 import type { Sample } from "./samples.ts";
+import type { Senders } from "./senders.ts";
 import { WakingPaths } from "./waking-paths.ts";
 
 export interface Verdict extends Outcome {
@@ -40,10 +41,15 @@ export class Verdicts {
   readonly #outcomes = new Map<string, Outcome | undefined>();
 
   /** `names` are the labels that routes and handlers read. */
-  constructor(deps: ReadinessDeps, names: readonly string[], inhibition: InhibitionIndex) {
+  constructor(
+    deps: ReadinessDeps,
+    names: readonly string[],
+    inhibition: InhibitionIndex,
+    senders: Senders,
+  ) {
     const { handlers } = deps;
     this.#deps = deps;
-    this.#paths = new WakingPaths(deps);
+    this.#paths = new WakingPaths(deps, senders);
     this.#reach = deps.delivery.reach();
     this.#inhibition = inhibition;
     this.#names = names;
@@ -95,7 +101,9 @@ export class Verdicts {
     const { handlerCalls, tags, task, topic } = sample;
     const key = JSON.stringify([
       this.#paths.keyOfRoutes(taken),
+      // Two scripts can call the same service with different addresses.
       handlerCalls.map(({ name }) => name),
+      handlerCalls.length > 0 && task,
       routes.topics.routes(topic, event),
       handlers.list(topic).length > 0 && [
         topic,

@@ -2,28 +2,41 @@
 
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { methodName, recipientName } from "#alert/handlers/receiver-name.ts";
-import type { Recipient } from "#alert/handlers/recipient.ts";
+import type { Recipient, Sender } from "#alert/handlers/recipient.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { INTEGRATION_KIND, serviceEntryOf } from "#alertmanager/integration.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
+import type { ReadinessPlace } from "#api/readiness.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
-import { bestOf, type Service, WAKES, type Wakes, wakesOf } from "#domain/waking.ts";
+import {
+  bestOf,
+  type Service,
+  WAKE_WITHIN_MS,
+  WAKES,
+  type Wakes,
+  wakesOf,
+} from "#domain/waking.ts";
+import { formatDuration } from "#lib/formats/readable.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Escalation } from "#oncall/directory.ts";
+import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
 import { contactMethodOf, type PersonDefinition, type Span } from "#oncall/person.ts";
 import { dutyAt, presence } from "#oncall/schedule.ts";
 import { escalationNotes, ringsOnce, turnsDuring } from "./escalations.ts";
 import { CHECKED_AHEAD_MS, USEFUL_REPEAT_MS } from "./limits.ts";
 import type { Note, Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
+import { keyOf, type Senders } from "./senders.ts";
 
 /** What one recipient does from a moment on. */
 interface Period extends Omit<Outcome, "text"> {
   readonly until: number;
   /** Who is notified, or why the recipient that usually wakes somebody does not. */
   readonly text: string;
+  /** It would wake somebody, but only after a delay. */
+  readonly isLate?: true;
 }
 
 /** These conditions read what a made-up alert does not know. */
@@ -31,6 +44,7 @@ const UNKNOWN_CONDITION = /\b(name|now)\(/;
 
 export class WakingPaths {
   readonly #deps: ReadinessDeps;
+  readonly #senders: Senders;
   readonly #people: ReadonlyMap<string, PersonDefinition>;
   readonly #escalations: ReadonlyMap<string, readonly [string, Escalation]>;
   readonly #routed: ReadonlyMap<string, AlertmanagerConfig["handlers"][number]>;
@@ -38,9 +52,10 @@ export class WakingPaths {
   readonly #routeNumbers = new Map<Route, number>();
   readonly #outcomes = new Map<string, Outcome>();
 
-  constructor(deps: ReadinessDeps) {
+  constructor(deps: ReadinessDeps, senders: Senders) {
     const { oncall, routes } = deps;
     this.#deps = deps;
+    this.#senders = senders;
     this.#people = new Map(oncall.people().map((person) => [person.id, person]));
     this.#escalations = new Map(
       oncall.escalations().map((one) => [keyOf(one[1].topic, one[1].handler), one]),
@@ -60,7 +75,13 @@ export class WakingPaths {
         kind !== "aggregate",
     );
     if (reached.length === 0) return undefined;
-    const paths = reached.map((one) => [keyOf(one.topic, one.handler), one.kind, one.isNotified]);
+    const paths = reached.map((one) => [
+      keyOf(one.topic, one.handler),
+      one.kind,
+      one.isNotified,
+      one.afterMs,
+      one.sender,
+    ]);
     const key = JSON.stringify([paths, this.keyOfRoutes(routes)]);
     return this.#outcomes.getOrInsertComputed(key, () => ({
       ...this.#worstOfWeek(reached, routes),
@@ -98,8 +119,7 @@ export class WakingPaths {
     if (only === undefined || others.length > 0 || !this.#ringsOnce(only, routes)) return notes;
     const text = `critical alerts to ${nameOf(only)} ring once, with no later step, fallback or repeat within an hour`;
     const advice = "add a second step or a repeat, in case the first page is missed";
-    const page = isOfRoute(only.handler) ? "routes" : "handlers";
-    return [...notes, { text, advice, place: { page }, isInformation: true }];
+    return [...notes, { text, advice, place: placeOf(only.handler), isInformation: true }];
   }
 
   #ringsOnce({ handler, kind, topic }: Recipient, routes: readonly Route[]): boolean {
@@ -126,10 +146,16 @@ export class WakingPaths {
   }
 
   #periodOf(recipient: Recipient, routes: readonly Route[], ms: number): Period {
-    const { condition, handler, isNotified, kind, topic } = recipient;
+    const { afterMs, condition, handler, isNotified, kind, sender, topic } = recipient;
     const [, escalation] =
       (kind === "oncall" && this.#escalations.get(keyOf(topic, handler))) || [];
-    const period = escalation ? this.#onCall(escalation, ms) : this.#service(topic, handler, kind);
+    const direct = escalation
+      ? this.#onCall(escalation, ms)
+      : this.#service(topic, handler, kind, sender);
+    const period = delayed(direct, afterMs, {
+      advice: `shorten the ${isOfRoute(handler) ? "group_wait of their route" : "delay of that handler"}`,
+      place: placeOf(handler),
+    });
     const name = recipientName(handler, new Map());
     const own = isOfRoute(handler) ? routes.filter(({ receiver }) => receiver === name) : [];
     const until = Math.min(period.until, ...own.map((route) => nextMutingChangeMs(route, ms)));
@@ -144,7 +170,7 @@ export class WakingPaths {
     return { wakes: "unknown", until, text: `${period.text} if ${condition}` };
   }
 
-  #service(topic: string, handler: string, kind?: string): Period {
+  #service(topic: string, handler: string, kind?: string, sender?: Sender): Period {
     const spec = this.#specOf(topic, handler);
     const service = serviceOf(spec, kind);
     const method = methodName(
@@ -153,47 +179,84 @@ export class WakingPaths {
     );
     const owner = isOfRoute(handler) ? "receiver" : "handler";
     const text = spec ? `the ${owner} ${recipientName(handler, new Map())} (${method})` : method;
-    return { wakes: wakesOf(service), text, until: Number.POSITIVE_INFINITY };
+    const period = { wakes: wakesOf(service), text, until: Number.POSITIVE_INFINITY };
+    const error = period.wakes === "no" ? undefined : this.#senders.errorOf(topic, handler, sender);
+    return error === undefined ? period : failed(period, error, placeOf(handler));
   }
 
+  /** Follows the steps, which move on at once from a person who cannot be reached. */
   #onCall({ fallbacks, steps, topic }: Escalation, ms: number): Period {
     const { oncall } = this.#deps;
     const { directory } = oncall;
-    const { people, rotas } = targetsOf(steps);
-    const duties = [
-      ...rotas.map((rota) => dutyAt(directory, rota, ms)),
-      ...people.map((who) => {
-        const { until, why } = presence(directory.person(who), ms);
-        return { until, line: why === undefined ? [who] : [], gap: `${who} is away` };
-      }),
-    ];
-    const line = [...new Set(duties.flatMap((duty) => duty.line))].flatMap(
-      (id) => this.#people.get(id) ?? [],
-    );
-    const all = [
-      ...line.map((person) => ({
-        wakes: bestOf(this.#used(person.id).map(wakesOf)),
-        text: person.name,
-      })),
-      ...fallbacks.map((id) => this.#service(topic, id)),
-    ];
-    const until = Math.min(...duties.map((duty) => duty.until));
+    const { rotas } = targetsOf(steps);
+    const escalating = {
+      advice: "give the first person a method that rings, or escalate sooner",
+      place: { page: "oncall" },
+    } as const;
+    const [all, paged, gaps]: [Period[], Set<PersonDefinition>, string[]] = [[], new Set(), []];
+    let [until, startMs] = [Number.POSITIVE_INFINITY, 0];
+    for (const { nextMs, waitMs, ...step } of steps) {
+      const duties = [
+        ...step.rotas.map((rota) => dutyAt(directory, rota, ms)),
+        ...step.people.map((who) => {
+          const { until, why } = presence(directory.person(who), ms);
+          return { until, line: why === undefined ? [who] : [], gap: `${who} is away` };
+        }),
+      ];
+      let lengthMs = 0;
+      for (const duty of duties) {
+        until = Math.min(until, duty.until);
+        if (duty.line.length === 0) gaps.push(duty.gap ?? "");
+        let turnMs = 0;
+        for (const person of duty.line.flatMap((id) => this.#people.get(id) ?? [])) {
+          if (turnMs > 0 && (nextMs === undefined || turnMs >= (waitMs ?? Infinity))) break;
+          paged.add(person);
+          const methods = this.#methodsOf(person);
+          all.push(...methods.map((one) => delayed(one, startMs + turnMs, escalating)));
+          if (methods.some((one) => one.isLate || one.advice === undefined))
+            turnMs += nextMs ?? FALLBACK_AFTER_MS;
+        }
+        lengthMs = Math.max(lengthMs, turnMs);
+      }
+      if (lengthMs > 0) startMs += waitMs ?? lengthMs;
+    }
+    all.push(...fallbacks.map((id) => delayed(this.#service(topic, id), startMs, escalating)));
     const wakes = bestOf(all.map((one) => one.wakes));
-    const names = all.flatMap((one) => (one.wakes === wakes ? one.text : [])).join(", ");
+    const names = [...new Set(all.flatMap((one) => (one.wakes === wakes ? one.text : [])))].join(
+      ", ",
+    );
     if (wakes !== "no")
       return {
         wakes,
         until,
         text: rotas.length > 0 ? `${names} (on call for ${rotas.join(", ")})` : names,
       };
+    const cause = all.find(({ advice }) => advice !== undefined);
+    if (cause !== undefined) return { ...cause, until };
+    const line = [...paged];
     if (line.length === 0) {
-      const text = duties.flatMap(({ gap }) => gap ?? []).join(", and ");
       const advice = "put somebody on call then, or add a fallback";
-      return { wakes, until, text, advice, place: { page: "oncall" } };
+      return { wakes, until, text: gaps.join(", and "), advice, place: { page: "oncall" } };
     }
     const text = `no contact method of ${line.map(({ name }) => name).join(", ")} rings`;
     const place = { page: "person", id: line[0]?.id ?? "" } as const;
     return { wakes, until, text, place, advice: ringingAdvice(line, oncall) };
+  }
+
+  /** Returns what each contact method for critical alerts does. A chat that cannot send is left out. */
+  #methodsOf(person: PersonDefinition): readonly Period[] {
+    const { id, name, ways } = person;
+    const place = { page: "person", id } as const;
+    return ways.flatMap((method, i) => {
+      if (method.levels?.includes("CRITICAL") === false) return [];
+      const period = { wakes: wakesOf(method), text: name, until: Number.POSITIVE_INFINITY };
+      const error = this.#senders.errorOfMethod(person, i);
+      const text = `${name}'s ${methodName(method)}`;
+      if (error !== undefined)
+        return period.wakes === "no" ? [] : failed({ ...period, text }, error, place);
+      const advice = "use that contact method after at most 5m";
+      return delayed(period, contactMethodOf(method).afterMs, { advice, place });
+    });
   }
 
   /** Returns the contact methods that get a person's critical alerts. */
@@ -208,6 +271,25 @@ export class WakingPaths {
     return this.#used(id).filter((method) => wakesOf(method) === "yes");
   }
 }
+
+function failed(period: Period, error: string, place: ReadinessPlace): Period {
+  const advice = "correct the address or the service, and then send a test";
+  return { ...period, wakes: "no", text: `${period.text} cannot send: ${error}`, advice, place };
+}
+
+function delayed(
+  period: Period,
+  delayMs: number,
+  remedy: Pick<Period, "advice" | "place">,
+): Period {
+  if (period.wakes === "no" || delayMs <= WAKE_WITHIN_MS) return period;
+  const text = `${period.text} is paged only after ${formatDuration(delayMs)}`;
+  return { ...period, ...remedy, wakes: "no", text, isLate: true };
+}
+
+const placeOf = (handler: string): ReadinessPlace => ({
+  page: isOfRoute(handler) ? "routes" : "handlers",
+});
 
 function serviceOf(spec: HandlerSpec | undefined, kind = ""): Service {
   if (spec?.kind !== INTEGRATION_KIND) return spec ?? { kind };
@@ -227,10 +309,6 @@ export function ringingAdvice(
     : `enable the service ${disabled.kind} on the server`;
 }
 
-/** The handlers of a route serve all routed topics. */
-const keyOf = (topic: string, handler: string): string =>
-  isOfRoute(handler) ? handler : `${topic} ${handler}`;
-
 const nameOf = ({ handler, kind }: Recipient): string => recipientName(handler, new Map()) || kind;
 
 const formatStart = (ms: number): string => `from ${formatLocalTime("UTC", ms)} UTC`;
@@ -238,7 +316,11 @@ const formatStart = (ms: number): string => `from ${formatLocalTime("UTC", ms)} 
 function describe(wakes: Wakes, periods: readonly Period[], when: string): Outcome {
   const best = periods.filter((one) => one.wakes === wakes);
   const cause = best.find(({ advice }) => advice !== undefined);
-  if (cause !== undefined) return { ...cause, text: `wake nobody ${when}, because ${cause.text}` };
+  if (cause !== undefined)
+    return {
+      ...cause,
+      text: `wake nobody ${cause.isLate ? "in time " : ""}${when}, because ${cause.text}`,
+    };
   const names = [...new Set(best.map(({ text }) => text))].join(" and ");
   if (wakes === "yes") return { wakes, text: `wake ${names}`, woken: names };
   if (wakes === "no") return { wakes, text: `reach only ${names}` };

@@ -2,11 +2,12 @@
 
 import { eventOf, type RaisedEvent } from "#alert/events/event.ts";
 import type { Labels } from "#alert/events/group-notification.ts";
-import { levelBefore } from "#alert/events/incident.ts";
 import { receiverName } from "#alert/handlers/receiver-name.ts";
 import type { Recipient } from "#alert/handlers/recipient.ts";
-import { CRITICAL, levelName, parseLevel } from "#alert/level.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
+import { CRITICAL, type Level, levelName, parseLevel } from "#alert/level.ts";
 import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topics/topic-table.ts";
+import { worstOfLastFiring } from "#alert/traces/last-firing.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { Inhibitor } from "#alertmanager/inhibition.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
@@ -37,6 +38,7 @@ import { inhibitionOf } from "./inhibition.ts";
 
 type Uses = Runtime &
   AlertFeature &
+  Pick<HistoryFeature, "history"> &
   Pick<OncallFeature, "oncall"> &
   PostedAlertFeature &
   RouteFeature &
@@ -171,10 +173,9 @@ async function eventAbout(
     );
   if (id !== undefined) {
     const state = await topicReads.event(topic, id);
-    return (
-      state &&
-      eventOf(topic, { ...state, level: level ?? (state.level || levelBefore(state) || CRITICAL) })
-    );
+    if (state === undefined) return undefined;
+    const firing = level ?? (state.level || (await recordedLevel(topic, id, services)));
+    return eventOf(topic, { ...state, level: firing });
   }
   if (given === undefined && query.topic === undefined) return undefined;
   const tags = labelsOf(given ?? {});
@@ -187,6 +188,16 @@ async function eventAbout(
   const targets = stored ? alertTargets(stored, services).filter((one) => one.topic === topic) : [];
   const isTaken = targets.length > 0 && targets.every((one) => one.isTaken);
   return routes.topics.sample(topic, eventOf(topic, own), isTaken);
+}
+
+/** A longer firing is judged by its end. */
+const RECORDED_EVENTS_MAX = 100;
+
+/** Returns the highest level that a resolved alert had, or CRITICAL if the history lacks it. */
+async function recordedLevel(topic: string, id: string, { history }: Uses): Promise<Level> {
+  const all = { levels: [], match: "", sinceMs: -Infinity, untilMs: Infinity, skipsUnwanted: true };
+  const query = { ...all, topics: [topic], ids: [id], limit: RECORDED_EVENTS_MAX };
+  return worstOfLastFiring((await history.read(query)).events.toReversed()) ?? CRITICAL;
 }
 
 function treeJson(config: AlertmanagerConfig, labels: Labels | undefined, nowMs: number) {
@@ -210,7 +221,7 @@ function inhibitorJson({ id, labels, rule }: Inhibitor): AlertRoutes["inhibited-
 }
 
 function recipientJson(
-  { afterMs, isNotified, people, ...rest }: Recipient,
+  { afterMs, isNotified, people, sender: _, ...rest }: Recipient,
   { oncall }: Pick<OncallFeature, "oncall">,
 ): AlertRecipient {
   const steps = people.map(({ person, afterMs }) => {

@@ -21,7 +21,7 @@ import { found, until } from "#test/support/until.ts";
 const stack = new AsyncDisposableStack();
 const requests = [];
 const hung = Promise.withResolvers();
-let [url, receiverUrl, heartbeatStatus] = ["", "", 200];
+let [url, receiverUrl, heartbeatStatus, isRefusing] = ["", "", 200, false];
 
 async function api(method, path, body?, user = "eva") {
   const response = await fetch(new URL(path, `${url}/kapacitor/v1/`), {
@@ -99,6 +99,8 @@ beforeAll(async () => {
         const { pathname } = new URL(request.url);
         if (pathname === "/heartbeat") return new Response("", { status: heartbeatStatus });
         requests.push(`${pathname} ${await request.text()}`);
+        if (isRefusing && requests.at(-1).includes("flaky"))
+          return new Response("", { status: 403 });
         if (pathname === "/hang" || requests.at(-1).includes('"topic":"hang"')) await hung.promise;
         return new Response("ok");
       },
@@ -366,6 +368,70 @@ async function notesUnder(receiver, route = "", more = "") {
 const escalation = (options) => `rota_configs: [{${options}, group: true}]`;
 const saveRota = (id, people) =>
   api("PUT", `rotas/${id}`, { zone: "UTC", people, turn: DISTANT_HANDOFF });
+
+test("a tick needs one path that can send within five minutes", async () => {
+  const ntfy = (topic) => `{kind: ntfy, options: {topic: '${topic}'}}`;
+  const pushover = "{kind: pushover, options: {}}";
+  const services = (...all) => `service_configs: [${all}]`;
+  const findingsUnder = async (...args) => (await notesUnder(...args))[0].join();
+  expect(await findingsUnder(services(pushover))).toMatch(/cannot send: .*not enabled/);
+  expect(await findingsUnder(services(ntfy("on call")))).toMatch(/cannot send: .*invalid topic/);
+  expect(await findingsUnder(services(ntfy("ops")), ", group_wait: 6m")).toMatch(/only after 6 ?m/);
+  expect(await findingsUnder(services(ntfy("ops")), ", group_wait: 5m")).toBe("");
+  expect(await findingsUnder(services(pushover, ntfy("ops")))).toBe("");
+  expect(await findingsUnder(services(ntfy("{{ .CommonLabels.team }}")))).toBe("");
+
+  const withEmil = async (ways, options = "steps: [{people: [emil]}]") => {
+    await savePerson("emil", ways);
+    return findingsUnder(escalation(options), ", group_wait: 30s");
+  };
+  const chat = { kind: "slack", options: { channel: "@emil" } };
+  const thenMain = (wait) => `steps: [{people: [emil], wait: ${wait}}, {rota: main}]`;
+  expect(await withEmil([push("emil", { after: "30m" })])).toMatch(/emil is paged only after 30/);
+  expect(await withEmil([push("emil phone")])).toMatch(/emil's ntfy cannot send/);
+  expect(await withEmil([chat], thenMain("15m"))).toMatch(/anna is paged only after 15/);
+  expect(await withEmil([chat], thenMain("5m"))).toBe("");
+  expect(await withEmil([push("emil phone")], thenMain("15m"))).toBe("");
+  expect(await withEmil([push("emil phone"), push("emil", { after: "5m" })])).toBe("");
+});
+
+test("a receiver loses its tick when an attempt fails, until a test succeeds", async () => {
+  const receiver = "service_configs: [{kind: ntfy, options: {topic: flaky}}]";
+  const findings = async () => (await notesUnder(receiver))[0].join();
+  const sendTest = () =>
+    api("POST", "alerts/tests", { topic: "prometheus", handler: "tested/service-0" });
+  expect(await findings()).toBe("");
+  isRefusing = true;
+  await sendTest();
+  expect(await findings()).toMatch(/cannot send: .*403/);
+  isRefusing = false;
+  await sendTest();
+  expect(await findings()).toBe("");
+});
+
+test("a critical condition on a tag value that no series has gets no tick", async () => {
+  await saveRoutes();
+  await write("mounts,host=db1,status=ok value=1");
+  const conditions = {
+    "known-host": `"host" == 'db1' AND "value" > 5)`,
+    "misspelled-host": `"value" > 5 AND "host" == 'bd1')`,
+    "later-host": `"host" == 'db9').optionalInput()`,
+    "rare-status": `"status" == 'error')`,
+  };
+  for (const [id, condition] of Object.entries(conditions)) {
+    const script = `stream|from().measurement('mounts').groupBy('host')|alert().crit(lambda: ${condition}.topic('${id}')`;
+    const dbrps = [{ db: "telegraf", rp: "autogen" }];
+    await api("POST", "tasks", { id, script, dbrps, status: "enabled" });
+  }
+  await write("mounts,host=db1,status=ok value=1");
+  const { information, rules } = await readiness();
+  const unticked = rules.filter(({ name, wakes }) => name in conditions && wakes !== "yes");
+  expect(unticked.map(({ name }) => name)).toEqual(["misspelled-host"]);
+  expect(linesOf(information)).toContainEqual(
+    expect.stringMatching(/^misspelled-host: .*has not had the value 'bd1'/),
+  );
+  for (const id of Object.keys(conditions)) await api("DELETE", `tasks/${id}`);
+});
 
 test("steps that ring the same phone are a finding, unless they name the same rota", async () => {
   await saveRota("copy", ["anna"]);

@@ -155,6 +155,8 @@ export interface Handler {
   readonly rendersMessage?: boolean;
   /** If set, the handler gets deliveries with `edit`, up to this rate for each `receiver`. */
   readonly editsPerMinute?: number | undefined;
+  /** Says why the event could not be sent with these options, such as an invalid address. It sends nothing. */
+  whyUnsendable?(event: OutgoingEvent): string | undefined;
   /** Says which secret a send would lack, for the health check. Never rejects. */
   missingSecret?(): string | undefined | Promise<string | undefined>;
   close?(): void | Promise<void>;

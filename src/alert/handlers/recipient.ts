@@ -16,6 +16,14 @@ export interface Recipient {
   readonly people: readonly { readonly person: string; readonly afterMs: number }[];
   /** Describes the handler's steps and loops, if it has any. */
   readonly steps?: readonly string[];
+  readonly sender: Sender;
+}
+
+/** Whether a handler can send now, as far as this member knows. */
+export interface Sender {
+  /** Equal for handlers with the same kind and options, on all members. */
+  readonly receiverKey: string;
+  readonly error: string | undefined;
 }
 
 /** One reason why a firing alert does not get to a receiver. */

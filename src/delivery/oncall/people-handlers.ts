@@ -186,6 +186,7 @@ function shiftNotificationKind(kind: HandlerKind): HandlerKind {
         rendersMessage: handler.rendersMessage === true,
         receiver: () => handler.receiver?.() ?? "",
         lane: (preview) => handler.lane?.(preview) ?? "",
+        whyUnsendable: (event) => handler.whyUnsendable?.(event),
         close: () => handler.close?.(),
       };
     },

@@ -7,7 +7,7 @@
  */
 
 import type { EscalationPolicy } from "#alert/escalation/escalation-policy.ts";
-import type { AlertEvent } from "#alert/events/event.ts";
+import type { AlertEvent, RaisedEvent } from "#alert/events/event.ts";
 import { ALREADY_NOTIFIED, NOTIFIED_TAG, receiverHash } from "#alert/events/health-copies.ts";
 import { unlessListedOnly } from "#alert/events/listed-only.ts";
 import type { Delivery, Handler, HandlerServices, HandlerSpec } from "#alert/handlers/handler.ts";
@@ -463,6 +463,13 @@ export class ActiveHandler {
    */
   get reason(): string {
     return this.#failure() || this.#broken || (this.#running?.fit.problem ?? "");
+  }
+
+  /** Says why the event would not get through now, as far as this member can tell without sending. */
+  whyUnsendable(event: RaisedEvent): string | undefined {
+    const invalid = this.#broken || this.#running?.opened.whyUnsendable?.(event);
+    const hanging = this.isHanging ? "a request gets no response" : undefined;
+    return invalid || this.#failure() || this.quotaError || hanging;
   }
 
   get hasOnlyTemplateError(): boolean {

@@ -10,11 +10,10 @@ import { HANDLER_TEST_MS } from "../limits.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import { notificationOf } from "./notification.ts";
 
-/** Resolves to the error, or an empty string on success. The test has a timeout. */
-export async function testHandler(handler: ActiveHandler, clock: Clock): Promise<string> {
+export function testEventOf(handler: ActiveHandler, clock: Clock): RaisedEvent {
   const { topic, id } = handler.identity;
   const text = `This is a test of the handler ${id}. Nothing is wrong.`;
-  const raised: RaisedEvent = {
+  return {
     kind: "raised",
     topic,
     id: `kapacitor-test:${id}`,
@@ -33,6 +32,12 @@ export async function testHandler(handler: ActiveHandler, clock: Clock): Promise
     series: null,
     hops: 0,
   };
+}
+
+/** Resolves to the error, or an empty string on success. The test has a timeout. */
+export async function testHandler(handler: ActiveHandler, clock: Clock): Promise<string> {
+  const { id } = handler.identity;
+  const raised = testEventOf(handler, clock);
   const problem = await sendOnce(handler, raised, clock);
   if (problem !== "") return problem;
   const over = { ...raised, level: OK, message: `The test of the handler ${id} is over.` };

@@ -2,7 +2,7 @@
 
 import type { RaisedEvent } from "#alert/events/event.ts";
 import { receiverName } from "#alert/handlers/receiver-name.ts";
-import type { Recipient } from "#alert/handlers/recipient.ts";
+import type { Recipient, Sender } from "#alert/handlers/recipient.ts";
 import { OK } from "#alert/level.ts";
 import { type MatchVerdict, matchValues } from "#alert/options/match.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topics/topic-table.ts";
@@ -12,6 +12,7 @@ import { forecast } from "../decision/forecast.ts";
 import { startEscalation } from "../escalation/timers.ts";
 import { LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import { testEventOf } from "../receivers/handler-tests.ts";
 
 /** A handler that an alert comes to, with the event as that handler gets it. */
 export interface Path {
@@ -77,6 +78,11 @@ function* ofTopic(
   }
 }
 
+export function senderOf({ clock }: DeliveryContext, handler: ActiveHandler): Sender {
+  const error = handler.whyUnsendable(testEventOf(handler, clock));
+  return { receiverKey: handler.receiverKey, error };
+}
+
 const NOBODY: MatchVerdict = { kind: "differs", why: "nobody is on call" };
 
 /** `routeWaitMs` is given for a handler that a route leads to. */
@@ -115,6 +121,7 @@ function recipientOf(
     condition,
     values: matchValues(condition, event),
     afterMs,
+    sender: senderOf(context, handler),
     people: verdict.kind === "differs" ? [] : people,
     ...(steps.length > 0 && { steps }),
   };

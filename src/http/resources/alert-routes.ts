@@ -6,7 +6,9 @@ import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
 const route =
-  routesUsing<Services<"alerts" | "oncall" | "prometheus" | "routes" | "silences" | "tasks">>();
+  routesUsing<
+    Services<"alerts" | "history" | "oncall" | "prometheus" | "routes" | "silences" | "tasks">
+  >();
 
 export const alertRoutes = [
   route("GET /alerts/routes", async ({ query }, services) => {

@@ -6,14 +6,15 @@
  */
 
 import { type EventState, eventOf } from "#alert/events/event.ts";
-import { levelBefore } from "#alert/events/incident.ts";
 import type { HandlerReport } from "#alert/handlers/handler-report.ts";
 import { takesReassignments } from "#alert/handlers/receiver-name.ts";
 import { WAIT_REASONS } from "#alert/handlers/waits.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
+import type { Level } from "#alert/level.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
+import { worstOfLastFiring } from "#alert/traces/last-firing.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
 import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
@@ -70,7 +71,9 @@ export const deliveries = [
       explanation: explanationOf({
         pendingLevel: pending?.level,
         notifications,
-        missedRoute: state && missedRouteOf(topic, state, services),
+        missedRoute:
+          state &&
+          missedRouteOf(topic, state, state.level || worstOfLastFiring(evaluations), services),
       }),
       ...(await relatedChanges([{ ...(state ?? pending), topic }], start, services)),
       evaluations: evaluations.toReversed().map(evaluationJson),
@@ -206,9 +209,9 @@ async function notificationsOf(
 function missedRouteOf(
   topic: string,
   state: EventState,
+  level: Level | undefined,
   { routes }: Uses,
 ): ExplainedAlert["missedRoute"] {
-  const level = state.level || levelBefore(state);
   const labels = level
     ? routes.routedLabels(topic, eventOf(topic, { ...state, level }))
     : undefined;

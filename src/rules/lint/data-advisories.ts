@@ -4,7 +4,7 @@
  */
 
 import { Calls } from "#engine/calls.ts";
-import { excludedValues, seenValues, tagTestsOf } from "#engine/status/filters.ts";
+import { excludedValues, seenValues, type TagTest, tagTestsOf } from "#engine/status/filters.ts";
 import { conditionsOf } from "#engine/status/rule-inputs.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Language } from "#tasks/ports.ts";
@@ -33,6 +33,19 @@ export function dataAdvisories(...args: Parameters<typeof checkData>): readonly 
 export interface AlertInput {
   readonly node: NodeDefinition;
   readonly input: PointSchema | undefined;
+  /** Set if the critical condition needs a tag value that no series has. */
+  readonly unmetCritical: string | undefined;
+}
+
+/** `level` is a property such as `crit`. */
+export function levelTagTests({ calls }: NodeDefinition, level: string): readonly TagTest[] {
+  const { args = [] } = calls.findLast(({ name }) => name === level) ?? {};
+  return tagTestsOf(args.flatMap((arg) => (arg.kind === "lambda" ? arg.value : [])));
+}
+
+function unseenValue(tests: readonly TagTest[], { seen = [], types, tags }: PointSchema) {
+  const ofTags = tests.filter(({ tag }) => tags.has(tag) && types.get(tag));
+  return excludedValues(ofTags, (tag) => seenValues(seen, tag));
 }
 
 /** Returns what each alert node gets, in order, as far as the received data tells. */
@@ -81,7 +94,12 @@ class DataCheck {
   /** Parents must be visited first. */
   visit(node: NodeDefinition): void {
     const input = this.#inputOf(node);
-    if (node.type.method === "alert") this.alertInputs.push({ node, input });
+    if (node.type.method === "alert")
+      this.alertInputs.push({
+        node,
+        input,
+        unmetCritical: input && this.#unmet(node, "crit", input),
+      });
     if (input === undefined) return;
     const { method } = node.type;
     const output = method === "join" ? input : schemaAfter(node, input);
@@ -131,16 +149,20 @@ class DataCheck {
     this.#report(line, `${types}, so this expression fails: ${found.problem}`);
   }
 
-  #checkFilter(node: NodeDefinition, { measurement, seen = [], types, tags }: PointSchema): void {
-    const tests = tagTestsOf(conditionsOf(node)).filter(
-      ({ tag }) => tags.has(tag) && types.get(tag),
-    );
-    const problem = excludedValues(tests, (tag) => seenValues(seen, tag));
+  /** A value that appears only during trouble, such as an error code, is not reported. */
+  #unmet(node: NodeDefinition, level: string, schema: PointSchema): string | undefined {
+    const problem = this.#isOptional ? undefined : unseenValue(levelTagTests(node, level), schema);
+    if (problem === undefined || problem.mayBeRare) return undefined;
+    return `no point of ${schema.measurement} can meet .${level}(), because ${problem.reason}`;
+  }
+
+  #checkFilter(node: NodeDefinition, schema: PointSchema): void {
+    const problem = unseenValue(tagTestsOf(conditionsOf(node)), schema);
     if (problem === undefined) return;
     const { position } = node.calls.find(({ name }) => name === "where") ?? node;
     this.#report(
       position?.line ?? 1,
-      `no point of ${measurement} has passed the filter, because ${problem.reason}; if that is expected, add .optionalInput() to the alert`,
+      `no point of ${schema.measurement} has passed the filter, because ${problem.reason}; if that is expected, add .optionalInput() to the alert`,
     );
   }
 
@@ -172,7 +194,16 @@ class DataCheck {
       );
   }
 
-  #checkAlert({ calls }: NodeDefinition, schema: PointSchema): void {
+  #checkAlert(node: NodeDefinition, schema: PointSchema): void {
+    const { calls } = node;
+    for (const { name, position } of calls.filter((one) => LEVELS.includes(one.name))) {
+      const unmet = this.#unmet(node, name, schema);
+      if (unmet !== undefined)
+        this.#report(
+          position.line,
+          `${unmet}; if that is expected, add .optionalInput() to the alert`,
+        );
+    }
     const { tags = [], line = 1 } = schema.statusGrouping ?? {};
     if (tags.length > 0) {
       const [subject, verb] = tags.length === 1 ? ["tag", "changes"] : ["tags", "change"];
@@ -206,6 +237,7 @@ class DataCheck {
   }
 }
 
+const LEVELS = ["info", "warn", "crit"];
 const TEMPLATES = ["id", "message", "details"];
 const TEMPLATE_INDEX = /\bindex\s+\.(Tags|Fields)\s+"([^"\\]+)"/g;
 
