@@ -97,6 +97,7 @@ export type Mark = Static<typeof Mark>;
 const filter = {
   topic: list(string(), "Only events of these topics."),
   id: list(string(), "Only events with these IDs."),
+  matcher: list(string(), "Only events that match all of these silence matchers."),
   match: string("A handler match expression, such as level() == CRITICAL."),
   level: list(
     string(),
@@ -117,7 +118,6 @@ export const endpoints = {
       "Lists the level changes of alerts, newest first, and shows whether each handler sent a notification.",
     query: query({
       ...filter,
-      matcher: list(string(), "Only events that match all of these silence matchers."),
       fields: PAGING.fields,
       limit: integer("Maximum number of events. Default: 100."),
       after: string("The `next` cursor of the previous response."),

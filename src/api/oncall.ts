@@ -430,7 +430,19 @@ export const endpoints = {
     hosts: "any",
     summary:
       "Lists the receivers and handlers whose escalation steps include this person. You must remove the person from these steps before you can delete the person.",
-    response: object({ steps: list(string()) }),
+    response: object({
+      steps: list(string()),
+      shifts: list(
+        object({
+          rota: string(),
+          from: time(),
+          until: time(),
+          was: nullable(string()),
+          now: nullable(string()),
+        }),
+        "The shifts of the next four weeks that change if the person leaves all rotas and swaps, with who is on call before and after that.",
+      ),
+    }),
     errors: [404],
   },
   "DELETE /people/:id": {

@@ -80,6 +80,11 @@ export const SilenceBody = named("SilenceBody", {
   comment: maybe(string()),
   batch: maybe(string(BATCH)),
   "end-with-alerts": maybe(boolean(END_WITH_ALERTS)),
+  replaces: maybe(
+    string(
+      "The ID of a silence to edit. It keeps its ID if the matchers are the same, and otherwise expires once the new silence exists.",
+    ),
+  ),
 });
 export type SilenceBody = Static<typeof SilenceBody>;
 
@@ -161,7 +166,7 @@ export const endpoints = {
     summary: "Creates a silence with either an end time or a duration.",
     body: SilenceBody,
     response: Silence,
-    errors: [400, 503],
+    errors: [400, 404, 503],
     examples: {
       body: { matchers: [{ name: "tag:host", value: "web1" }], duration: "2h", author: "eva" },
     },

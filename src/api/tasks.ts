@@ -151,6 +151,9 @@ export const endpoints = {
       ...PAGING,
       ...view,
       team: string("Lists only the tasks of this team."),
+      search: string(
+        "Lists only the tasks whose ID, rule name, rule file or severity contain each of these words. Case is ignored.",
+      ),
       failed: boolean("Lists only tasks with an error."),
       counts: boolean(
         "Also returns the total number of tasks, and how many are enabled or have failed. These counts ignore `pattern`.",

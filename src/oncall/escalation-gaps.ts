@@ -19,6 +19,7 @@ import {
   presence,
   type ScheduleRecords,
 } from "./schedule.ts";
+import { withSwaps } from "./shifts.ts";
 
 export interface EscalationGap extends Span {
   /** The rota in which a swap would close the gap. */
@@ -139,12 +140,9 @@ export function gapsOfEdits(
 export function gapsOfSwap(oncall: OncallService, swap: Swap): readonly string[] {
   const { directory } = oncall;
   const others = directory.swaps(swap.rota).filter(({ id }) => id !== swap.id);
-  const withSwaps = (swaps: readonly Swap[]): ScheduleRecords => ({
-    person: (id) => directory.person(id),
-    rota: (id) => directory.rota(id),
-    swaps: (id) => (id === swap.rota ? swaps : directory.swaps(id)),
-  });
-  return newGaps(oncall, withSwaps([...others, swap]), [swap.rota], swap, withSwaps(others));
+  const schedule = (swaps: readonly Swap[]): ScheduleRecords =>
+    withSwaps(directory, (id) => (id === swap.rota ? swaps : directory.swaps(id)));
+  return newGaps(oncall, schedule([...others, swap]), [swap.rota], swap, schedule(others));
 }
 
 function newGaps(

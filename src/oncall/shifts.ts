@@ -5,7 +5,7 @@ import { DAY_MS, WEEK_MS } from "#lib/time-units.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
 import { ONCALL_AHEAD_MAX_MS, ROTAS_AT_ONCE } from "./limits.ts";
 import type { Span } from "./person.ts";
-import { type Duty, dutyAt, type ScheduleRecords } from "./schedule.ts";
+import { type Duty, dutyAt, type ScheduleRecords, type Swapped } from "./schedule.ts";
 
 /** A period with the same person on call. If `who` is undefined, `gap` has the reason. */
 export interface Shift extends Span, Omit<Duty, "until" | "line"> {
@@ -38,6 +38,48 @@ export function shiftsBetween(
   if (last !== undefined)
     shifts[shifts.length - 1] = { ...last, until: Math.min(last.until, until) };
   return shifts;
+}
+
+/** A period with the person on call before and after a change. `undefined` is nobody. */
+export interface ComparedShift extends Span {
+  readonly was: string | undefined;
+  readonly now: string | undefined;
+}
+
+/** Compares two schedules within the rota's own hours. Off-hours do not split a period. */
+export function compareShifts(
+  before: ScheduleRecords,
+  after: ScheduleRecords,
+  rota: string,
+  span: Span,
+): readonly ComparedShift[] {
+  const periods: ComparedShift[] = [];
+  for (const old of shiftsBetween(before, rota, span)) {
+    if (old.rota !== rota || isLeftOut(rota, old)) continue;
+    for (const { from, until, who: now } of shiftsBetween(after, rota, old)) {
+      const last = periods.at(-1);
+      const joined = last && last.was === old.who && last.now === now ? periods.pop() : undefined;
+      periods.push({ from: joined?.from ?? from, until, was: old.who, now });
+    }
+  }
+  return periods;
+}
+
+export function withSwaps(
+  records: ScheduleRecords,
+  swaps: ScheduleRecords["swaps"],
+): ScheduleRecords {
+  return { rota: (id) => records.rota(id), person: (id) => records.person(id), swaps };
+}
+
+/** Compares the schedule without a swap with the one in which that swap takes precedence. */
+export function effectOfSwap(
+  records: ScheduleRecords,
+  swap: Swapped & { readonly rota: string },
+): readonly ComparedShift[] {
+  const others = (rota: string) => records.swaps(rota).filter(({ id }) => id !== swap.id);
+  const all = (rota: string) => (rota === swap.rota ? [...others(rota), swap] : others(rota));
+  return compareShifts(withSwaps(records, others), withSwaps(records, all), swap.rota, swap);
 }
 
 /** One person's whole shift, which off-hours do not interrupt. */

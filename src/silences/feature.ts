@@ -40,5 +40,5 @@ export interface SilenceDefinitions {
 export interface SilenceFeature {
   readonly silences: SilenceDefinitions;
   readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
-  readonly selfEnding: Pick<SelfEndingSilences, "create" | "fixEnd" | "get">;
+  readonly selfEnding: Pick<SelfEndingSilences, "adopt" | "create" | "fixEnd" | "get">;
 }

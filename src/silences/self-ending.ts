@@ -93,6 +93,13 @@ export class SelfEndingSilences {
     return edit;
   }
 
+  /** Gives an existing silence the option. */
+  async adopt(id: string): Promise<void> {
+    if (this.get(id) !== undefined) return;
+    await this.#deps.table.put({ id });
+    await this.#storeFirstMatches(this.#scan());
+  }
+
   /** Makes it an ordinary silence. */
   async fixEnd(id: string): Promise<void> {
     if (this.get(id) !== undefined) await this.#deps.table.delete(id);

@@ -238,8 +238,15 @@ class Year {
     const from = this.#nowMs + this.#random.below(10) * HOUR_MS * 7;
     const until = from + (1 + this.#random.below(100)) * HOUR_MS;
     const made = await swaps.make({ rota: "main", who, from, until, by: who });
-    // At night and at weekends there may be no hours.
-    if (made.kind === "refused") return expect(made.error).toBe("main does not cover these hours");
+    if (made.kind === "refused") {
+      expect(made.error).toMatch(
+        /^main does not cover these hours$|time off during the whole swap/,
+      );
+      // At night and at weekends there may be no hours, or the person has time off in all of them.
+      for (let ms = from; ms < until; ms += HOUR_MS)
+        expect(this.#naive.isOpen(ms) && this.#naive.isThere(who, ms)).toBe(false);
+      return undefined;
+    }
     this.#naive.swaps.push({ who, from, until });
     if (this.#random.below(3) > 0) return undefined;
     this.#site.clock.advance(this.#random.below(3) * DAY_MS);

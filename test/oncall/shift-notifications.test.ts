@@ -168,9 +168,55 @@ describe("a swap", () => {
       `03-15T09:05 ben: admin has put you on call for a ${times}.`,
     ]);
     await service.swaps.end(made.value.id, "ben");
-    const undone = `ben no longer covers a ${times}: the swap was undone. The regular schedule applies.`;
+    const undone = `The swap that put ben on call for a ${times} was undone. You are on call instead.`;
     expect((await pass(0.5)).toSorted()).toEqual([`03-15T09:35 anna: ${undone}`]);
     expect(await pass(3 * DAY)).toEqual([]);
+  });
+
+  test("that is undone above another swap tells the person of that swap", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    await service.swaps.make({ rota: "a", who: "ben", by: "ben", from, until });
+    await pass(0.5);
+    const second = await service.swaps.make({ rota: "a", who: "chris", by: "chris", from, until });
+    await pass(0.5);
+    await service.swaps.end(second.value.id, "chris");
+    expect(await pass(0.5)).toEqual([
+      `03-15T10:05 ben: The swap that put chris on call for a ${times} was undone. You are on call instead.`,
+    ]);
+  });
+
+  test("is refused if its person has time off throughout, also when they accept it", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    const asked = await service.swaps.make({ rota: "a", who: "chris", by: "anna", until });
+    await pass(0.5);
+    await service.savePerson({ id: "chris", zone, away: ["2027-03-15/2027-03-17"] });
+    const refusal = { error: expect.stringContaining("chris has time off during the whole swap") };
+    expect(await service.swaps.accept(asked.value.id)).toMatchObject(refusal);
+    const given = { rota: "a", who: "chris", by: "chris", from, until };
+    expect(await service.swaps.make(given)).toMatchObject(refusal);
+    expect(await pass(0.5)).toEqual([]);
+  });
+
+  test("with one day of time off is accepted, and names who has that day", async () => {
+    const { pass, service } = await begin([WEEKLY]);
+    await service.savePerson({ id: "chris", zone, away: ["2027-03-18"] });
+    await pass(0.5);
+    const friday = Date.parse("2027-03-19T12:00Z");
+    const made = await service.swaps.make({
+      rota: "a",
+      who: "chris",
+      by: "chris",
+      from,
+      until: friday,
+    });
+    expect(service.swaps.warningOf(made.value)).toContain(
+      "so ben is on call from Thu 18 March, 00:00 until Fri 19 March, 00:00",
+    );
+    const thursday = "from Thu 18 March, 00:00, until Fri 19 March, 00:00 (Europe/Berlin)";
+    expect((await pass(0.5)).toSorted()).toEqual([
+      expect.stringContaining(`ben covers your shift in a ${thursday}. chris covers`),
+      `03-15T09:35 ben: You are on call for a ${thursday}, because chris has time off during a swap.`,
+    ]);
   });
 
   test("that starts now is a request, and the requester is notified when it is accepted", async () => {
@@ -184,6 +230,18 @@ describe("a swap", () => {
     const later = "from Mon 15 March, 11:00, until Wed 17 March, 13:00 (Europe/Berlin)";
     expect(await pass(1)).toEqual([`03-15T10:05 anna: ben covers your shift in a ${later}.`]);
   });
+});
+
+test("deleting a person after cancelled time off sends no message about that time off", async () => {
+  const { pass, service } = await begin([{ ...WEEKLY, people: ["anna", "ben", "chris"] }]);
+  await pass(0.5);
+  for (const away of [["2027-03-17"], []]) {
+    await service.savePerson({ id: "anna", zone, away });
+    expect(await pass(0.5)).toEqual([expect.stringMatching(/ben: anna has (cancelled )?time off/)]);
+  }
+  await service.saveRota({ ...WEEKLY, people: ["anna", "chris"] });
+  await service.deletePerson("ben");
+  expect((await pass(0.5)).filter((text) => text.includes("time off"))).toEqual([]);
 });
 
 describe("delivery", () => {
@@ -370,7 +428,9 @@ describe("a file with prune-swaps", () => {
     const site = await begin([swapping(INSIDE)]);
     await site.pass(2);
     await site.service.swaps.end(site.service.swaps.of("a")[0].id, "anna");
-    expect(await told(site)).toEqual([expect.stringContaining("chris: chris no longer covers a")]);
+    expect(await told(site)).toEqual([
+      expect.stringContaining("chris: The swap that put chris on call for a"),
+    ]);
   });
 
   test("that creates a rota reminds the person of a swap that is about to begin", async () => {

@@ -1,12 +1,9 @@
 /** Tests the time range, filter and chart scale of the History page. */
 
 import { describe, expect, test } from "bun:test";
-import { compileEventMatch } from "#alert/options/match.ts";
-import { VirtualClock } from "#lib/clock.ts";
 import { NIGHT } from "#oncall/report/night-hours.ts";
 import { heightOf } from "../../src/ui/history/chart.tsx";
 import { buildQuery, spanOf, spansOf, stepOf } from "../../src/ui/history/query.ts";
-import { event } from "../alert/support.ts";
 
 const at = (day: number, hour: number): number => new Date(2026, 11, day, hour).getTime();
 const night = spanOf(new URLSearchParams("days=night"), NIGHT);
@@ -40,7 +37,7 @@ describe("the time range", () => {
   });
 });
 
-test("filter terms become the topic, level, match and text parameters", () => {
+test("filter terms become the topic, level, matcher and text parameters", () => {
   const query = buildQuery(
     spanOf(new URLSearchParams(), NIGHT),
     `topic:disk dc!=eu critical "it's full" x=`,
@@ -49,21 +46,9 @@ test("filter terms become the topic, level, match and text parameters", () => {
   expect(query).toMatchObject({
     topic: ["disk"],
     level: ["critical"],
-    match: `"dc" != 'eu'`,
+    matcher: ["tag:dc!=eu"],
     text: ["it's full"],
   });
-});
-
-test("regex and level matchers become conditions, and unsupported matchers are rejected", () => {
-  const match = (filter: string) => buildQuery(night, filter, 0).match;
-  const matches = compileEventMatch(
-    match("tag:path=~/var/.* level!~(?i)ok|info"),
-    new VirtualClock(),
-  );
-  const levelsAt = (path) =>
-    [0, 1, 2, 3].filter((level) => matches(event({ level, tags: { path } }), 0).kind === "matches");
-  expect([levelsAt("/var/log"), levelsAt("/")]).toEqual([[2, 3], []]);
-  expect(() => match("topic=~d.*")).toThrow("the history supports only topic=VALUE");
 });
 
 test("a larger number has a longer bar, and one alert is visible beside a storm", () => {

@@ -24,7 +24,9 @@ export interface SummaryOptions {
   /** The bucket size for the counts, in ms. */
   readonly stepMs: number;
   /** Selects the alerts that are counted; absent: all. */
-  readonly isCounted?: (alert: Pick<Noise, "topic" | "id" | "message" | "worst">) => boolean;
+  readonly isCounted?: (
+    alert: Pick<Noise, "topic" | "id" | "message" | "taskName" | "worst"> & Pick<Track, "oldest">,
+  ) => boolean;
 }
 
 /** The totals of one event ID, task or rule. */

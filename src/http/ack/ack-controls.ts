@@ -143,6 +143,7 @@ function mainControl(
     const note = "You remain the assignee until someone else acknowledges it.";
     return statusBlock("waiting", status, note) + button(take, "Cancel reassignment");
   }
+  const isSnoozed = acks.every((ack) => ack.isSnooze);
   const when = acks
     .slice(0, 1)
     .map((ack) => ` at ${at(ack.at)}.`)
@@ -151,16 +152,18 @@ function mainControl(
   if (yours.length > 0) {
     const some =
       yours.length === all.length ? `all ${all.length}` : `${yours.length} of ${all.length}`;
-    return statusBlock(
-      "acked",
-      `You acknowledged ${all.length === 1 ? "this" : some}${when}`,
-      stopped,
-    );
+    const status = isSnoozed
+      ? `Snoozed${all.length === 1 ? "" : ` ${some}`}`
+      : `You acknowledged ${all.length === 1 ? "this" : some}`;
+    return statusBlock("acked", status + when, stopped);
   }
   const assignees = [...new Set(acks.map((ack) => nameOf(ack, names)))].join(", ");
   return (
-    statusBlock("acked", `Acknowledged by ${assignees}${when}`, stopped) +
-    button(take, `Take over from ${assignees}`)
+    statusBlock(
+      "acked",
+      `${isSnoozed ? "Snoozed" : "Acknowledged"} by ${assignees}${when}`,
+      stopped,
+    ) + button(take, `Take over from ${assignees}`)
   );
 }
 
@@ -314,9 +317,9 @@ function silenceControl(
   if (ofGroup && spansRules(ofGroup)) {
     const rules = rulesOf(all);
     return menu("silence", "Silence…", [
-      both("silence rules", rules.length > 1 ? "Only these rules," : "Only this rule,"),
+      both("silence rules", `Silence only ${rules.length > 1 ? "these rules" : "this rule"},`),
       `<p class="foot wide">That also mutes later alerts of ${text(formatList(rules))} in this group, up to the severity ${severity}.</p>`,
-      both("silence", "Every rule of this group,"),
+      both("silence", "Silence every rule of this group,"),
     ]);
   }
   const scope = ofGroup
@@ -326,8 +329,8 @@ function silenceControl(
     return ["", `<div class="pair">${both("silence", "Silence")}</div>${scope}`];
   const isOwnPossible = hasChoice && own.some((alert) => silenceOf(alert).possible);
   return menu("silence", "Silence…", [
-    ...(isOwnPossible ? [both("silence", "This alert,")] : []),
-    both("silence all", all.length === 1 ? "The alert," : `All ${all.length},`),
+    ...(isOwnPossible ? [both("silence", "Silence this alert,")] : []),
+    both("silence all", all.length === 1 ? "Silence the alert," : `Silence all ${all.length},`),
     ...(undo ? [undo] : []),
   ]);
 }

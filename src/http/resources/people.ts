@@ -9,11 +9,13 @@ import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import { accepted, validating } from "#lib/input/validation.ts";
+import { formatTime } from "#lib/time.ts";
 import { gapsOfEdits } from "#oncall/escalation-gaps.ts";
-import { OWN_TESTS_MAX } from "#oncall/limits.ts";
+import { MOVED_SHIFTS_MS, OWN_TESTS_MAX } from "#oncall/limits.ts";
 import { ownMethods } from "#oncall/own-methods.ts";
 import { type ContactMethodDefinition, type PersonDefinition, readPerson } from "#oncall/person.ts";
 import type { EditSource } from "#oncall/person-edits.ts";
+import { shiftsAfterRemoval } from "#oncall/removal.ts";
 import { asViewerOf, mayEdit, teamOf } from "#teams/access.ts";
 import { authorizeDefinition } from "#teams/host-limits.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
@@ -86,9 +88,22 @@ export const people = [
     },
     bodyOf("test"),
   ),
-  route("GET /people/:id/steps", ({ params }, services) => ({
-    steps: services.oncall.stepsNaming(findPerson(params.id, services).id),
-  })),
+  route("GET /people/:id/steps", ({ params }, services) => {
+    const { clock, oncall } = services;
+    const { id } = findPerson(params.id, services);
+    const from = oncall.directory.now(clock.now().ms);
+    const shifts = shiftsAfterRemoval(oncall, id, { from, until: from + MOVED_SHIFTS_MS });
+    return {
+      steps: oncall.stepsNaming(id),
+      shifts: shifts.map(({ rota, was = null, now = null, ...span }) => ({
+        rota,
+        from: formatTime(span.from, 0),
+        until: formatTime(span.until, 0),
+        was,
+        now,
+      })),
+    };
+  }),
   route("DELETE /people/:id", async ({ params, warn }, services) => {
     const { clock, oncall } = services;
     const deps = { clock, oncall, hasUser: (id: string) => hasUser(id, services) };

@@ -79,10 +79,13 @@ export const silences = [
       const { authEnabled } = services.settings;
       const changedBy = authEnabled ? authorOf(call.user, services) : (call.body.author ?? "");
       const draft = draftOf({ ...call.body, author: call.body.author || changedBy }, now);
-      const { batch } = call.body;
+      const { batch, replaces } = call.body;
+      const wanted = { ...draft, changedBy, ...(batch && { batch }) };
       const silence = edited(
-        await definitions.create({ ...draft, changedBy, ...(batch && { batch }) }),
+        await (replaces ? services.silences.replace(replaces, wanted) : definitions.create(wanted)),
       );
+      if (replaces && call.body["end-with-alerts"]) await services.selfEnding.adopt(silence.id);
+      else if (replaces) await services.selfEnding.fixEnd(silence.id);
       call.warn(...matcherWarnings(silence.matchers), ...mutedHealthWarnings(silence));
       return silenceJson(silence, now, services);
     },

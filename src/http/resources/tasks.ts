@@ -44,11 +44,14 @@ const route = routesUsing<Uses>();
 const taskId = ({ params }: WithParams<"id">): string => required(params.id, "task id");
 
 export const tasks = [
-  route("GET /tasks", (call, services) => {
+  route("GET /tasks", async (call, services) => {
     const { tasks, clock } = services;
-    const { team } = call.query;
-    const includes = (id: string): boolean => tasks.teams().get(id) === team;
-    const params = { ...listParams(call.query), ...(team && { includes }) };
+    const { search, team } = call.query;
+    const found =
+      search && (await (await import("#rules/rule-search.ts")).searchRules(search, services));
+    const includes = (id: string): boolean =>
+      (!team || tasks.teams().get(id) === team) && (!found || found.has(id));
+    const params = { ...listParams(call.query), ...((team || found) && { includes }) };
     const view = readView(call);
     const project = projection(params, FIELDS, ALWAYS);
     return listResponse({

@@ -1,8 +1,9 @@
 /** Computes the notifications about swaps that were made, accepted or undone. */
 
-import type { Swap } from "../records.ts";
-import { NOBODY, type ScheduleRecords } from "../schedule.ts";
-import { shiftsBetween } from "../shifts.ts";
+import type { Span } from "../person.ts";
+import { byPrecedence, type Swap } from "../records.ts";
+import { NOBODY } from "../schedule.ts";
+import { type ComparedShift, compareShifts, withSwaps } from "../shifts.ts";
 import {
   type PersonLookup,
   type ShiftNotification,
@@ -10,6 +11,9 @@ import {
   timesText,
 } from "./shift-notification.ts";
 import { ONCALL_PAGE } from "./shift-notification-event.ts";
+
+/** Further periods of a long swap are left to the schedule. */
+const PERIODS_NAMED_MAX = 4;
 
 /**
  * Returns the notifications about the current state of the swaps that have changed recently, for
@@ -29,7 +33,10 @@ export function swapNotifications(
     const isAccepted = undone === undefined && isTakeover;
     const editor = undone?.by ?? (isAccepted && isAsked !== true ? who : by);
     const isRequest = undone === undefined && isAsked === true;
-    const others = isAsked === true ? [] : peopleIn(below(records, swap), swap);
+    const periods = isAsked === true ? [] : periodsOf(records, swap);
+    const others = periods.flatMap(({ was = NOBODY, now = NOBODY }) =>
+      was === now ? [] : [was, now],
+    );
     return [...new Set(isRequest ? [who] : [who, by, ...others])]
       .filter((person) => person !== editor && person !== NOBODY)
       .map((person) => ({
@@ -37,7 +44,7 @@ export function swapNotifications(
         rota,
         who: person,
         at,
-        message: swapText(swap, person, lookup),
+        message: swapText(swap, periods, person, lookup),
         isUrgent: isRequest,
         // Send immediately, even if this member's clock is behind.
         from: 0,
@@ -46,46 +53,67 @@ export function swapNotifications(
   });
 }
 
-function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup): string {
+/** Compares the schedule before and after the swap was made, or undone. */
+function periodsOf(records: SwapRecords, swap: Swap): readonly ComparedShift[] {
+  const { from, until } = swap.undone ?? swap;
+  const others = (rota: string) => records.swaps(rota).filter(({ id }) => id !== swap.id);
+  const all = [...others(swap.rota), { ...swap, from, until }].sort(byPrecedence);
+  const without = withSwaps(records, others);
+  const made = withSwaps(records, (rota) => (rota === swap.rota ? all : others(rota)));
+  const [before, after] = swap.undone ? [made, without] : [without, made];
+  return compareShifts(before, after, swap.rota, { from, until });
+}
+
+function swapText(
+  swap: Swap,
+  periods: readonly ComparedShift[],
+  person: string,
+  { nameOf, zoneOf }: PersonLookup,
+): string {
   const { rota, who, by, isAsked, undone } = swap;
-  const times = timesText(undone ?? swap, zoneOf(person), (undone ?? swap).at);
-  if (who === NOBODY) {
-    return undone === undefined
-      ? `Nobody is on call for ${rota} ${times}: a swap has cancelled your shift for that time.`
-      : `The regular schedule of ${rota} applies again ${times}: the swap to nobody was undone.`;
-  }
-  if (undone !== undefined) {
-    return `${nameOf(who)} no longer covers ${rota} ${times}: the swap was undone. The regular schedule applies.`;
-  }
+  const whole = undone ?? swap;
+  const timesOf = (span: Span): string => timesText(span, zoneOf(person), whole.at);
+  const times = timesOf(whole);
+  const join = (lead: string, sentences: readonly string[]): string => {
+    const more = sentences.length > PERIODS_NAMED_MAX ? `See ${ONCALL_PAGE} for the rest.` : "";
+    return [lead, ...sentences.slice(0, PERIODS_NAMED_MAX), more].filter(Boolean).join(" ");
+  };
+  const onCall = ({ now, ...span }: ComparedShift): string => {
+    const subject = now === person ? "You are" : `${now === undefined ? "Nobody" : nameOf(now)} is`;
+    return `${subject} on call ${periods.length === 1 ? "instead" : timesOf(span)}.`;
+  };
+  if (isAsked === true && undone !== undefined)
+    return `The request that ${nameOf(who)} takes over ${rota} ${times} was declined or cancelled. The schedule is unchanged.`;
   if (isAsked === true) {
     const how = `accept it on ${ONCALL_PAGE} or with: kapacitor oncall take ${rota}`;
     return `${nameOf(by)} asks you to take over ${rota} ${times}; ${how}`;
   }
-  if (person === who) return `${nameOf(by)} has put you on call for ${rota} ${times}.`;
-  return `${nameOf(who)} covers your shift in ${rota} ${times}.`;
-}
-
-/** The other people whom the schedule has on call during the swap, or during its undone part. */
-function peopleIn(
-  records: ScheduleRecords,
-  { rota, who, undone, ...swap }: Swap,
-): readonly string[] {
-  const { from, until } = undone ?? swap;
-  const shifts = shiftsBetween(records, rota, { from, until }).filter(
-    (shift) => shift.rota === rota,
+  const changed = periods.filter(({ was, now }) => was !== now);
+  const own = changed.filter(({ was, now }) => was === person || now === person);
+  if (undone !== undefined) {
+    const what = who === NOBODY ? "to nobody" : `that put ${nameOf(who)} on call`;
+    const rest =
+      changed.length === 0
+        ? ["The schedule is unchanged."]
+        : (own.length > 0 ? own : changed).map(onCall);
+    return join(`The swap ${what} for ${rota} ${times} was undone.`, rest);
+  }
+  if (person === who || own.length === 0) {
+    const lead =
+      person === who
+        ? `${nameOf(by)} has put you on call for ${rota} ${times}`
+        : `${nameOf(who)} covers ${rota} ${times}`;
+    const exceptions = periods.filter(({ now = NOBODY }) => now !== who).map(onCall);
+    return join(exceptions.length === 0 ? `${lead}.` : `${lead}, with exceptions:`, exceptions);
+  }
+  return join(
+    "",
+    own.map(({ now, ...span }) => {
+      if (now === person)
+        return `You are on call for ${rota} ${timesOf(span)}, because ${nameOf(who)} has time off during a swap.`;
+      return now === undefined
+        ? `Nobody is on call for ${rota} ${timesOf(span)}: a swap has cancelled your shift for that time.`
+        : `${nameOf(now)} covers your shift in ${rota} ${timesOf(span)}.`;
+    }),
   );
-  return shifts.flatMap((shift) => (shift.who === undefined || shift.who === who ? [] : shift.who));
-}
-
-/** The schedule without the swap, and without those that take precedence over it. */
-function below(records: SwapRecords, { id }: Swap): ScheduleRecords {
-  return {
-    rota: (rota) => records.rota(rota),
-    person: (person) => records.person(person),
-    swaps(rota) {
-      const all = records.swaps(rota);
-      const at = all.findIndex((one) => one.id === id);
-      return at === -1 ? all : all.slice(0, at);
-    },
-  };
 }

@@ -7,7 +7,7 @@ import type { DirectoryService } from "../directory-service.ts";
 import { SWAP_AHEAD_MAX_MS, SWAP_NOTIFICATION_MS } from "../limits.ts";
 import type { PersonDefinition, Span } from "../person.ts";
 import type { ScheduleRecords } from "../schedule.ts";
-import { shiftsBetween } from "../shifts.ts";
+import { compareShifts, shiftsBetween } from "../shifts.ts";
 import { type ShiftNotification, timesText } from "./shift-notification.ts";
 
 /** From 22:00 to 08:00. */
@@ -24,10 +24,14 @@ export function timeOffNotifications(
 ): readonly ShiftNotification[] {
   return people.flatMap((absent) => {
     const revisions = directory.person(absent.id);
-    const asOf = (count: number): ScheduleRecords => ({
-      person: (id) => (id === absent.id ? revisions.slice(0, count) : directory.person(id)),
-      rota: (id) => directory.rota(id),
-      swaps: (id) => directory.swaps(id),
+    // Later edits have their own messages, and must not change who covered at the time of this one.
+    const asOf = (count: number, at: number): ScheduleRecords => ({
+      person: (id) =>
+        id === absent.id
+          ? revisions.slice(0, count)
+          : directory.person(id).filter(({ since }) => since <= at),
+      rota: (id) => directory.rota(id).filter(({ since }) => since <= at),
+      swaps: (id) => directory.swaps(id).filter((swap) => swap.at <= at),
     });
     return revisions.flatMap(({ since: at, value }, i) => {
       const previous = revisions[i - 1]?.value;
@@ -35,7 +39,7 @@ export function timeOffNotifications(
       const span = changedSpan(previous.away, value.away, at);
       return (span.from < span.until ? directory.rotasOf(absent.id) : []).flatMap((rota) => {
         const edit = { absent, at, rota };
-        const [before, after] = [asOf(i), asOf(i + 1)];
+        const [before, after] = [asOf(i, at), asOf(i + 1, at)];
         // A message that waits for the morning must still be true then.
         const isCurrent = (cover: Cover): boolean =>
           shiftsBetween(directory, rota, { ...cover, from: Math.max(cover.from, nowMs) }).some(
@@ -84,12 +88,9 @@ function coversOf(
   away: ScheduleRecords,
   span: Span,
 ): readonly Cover[] {
-  return shiftsBetween(present, rota, span)
-    .filter((shift) => shift.who === absent.id && shift.rota === rota)
-    .flatMap((shift) => shiftsBetween(away, rota, shift))
-    .flatMap(({ from, until, who }) =>
-      who === undefined || who === absent.id ? [] : { from, until, who },
-    );
+  return compareShifts(present, away, rota, span).flatMap(({ from, until, was, now: who }) =>
+    was !== absent.id || who === undefined || who === absent.id ? [] : { from, until, who },
+  );
 }
 
 function notificationsOf(

@@ -207,10 +207,12 @@ function formatRecipients(notices: Interruption["notices"], people: People): str
     formatList([...new Set(some.map(({ name, who }) => name ?? nameOf(who, people)))]);
   const arrived = delivered(notices);
   const reached = new Set(arrived.map(({ who }) => who));
-  const missed = notices.filter(({ who }) => !reached.has(who));
+  const missed = notices.filter(({ isGap, who }) => !isGap && !reached.has(who));
+  const empty = [...new Set(notices.flatMap(({ isGap, rota = "" }) => (isGap ? rota : [])))];
   return [
     ...(arrived.length === 0 ? [] : [`notified ${namesOf(arrived)}`]),
     ...(missed.length === 0 ? [] : [`did not reach ${namesOf(missed)}`]),
+    ...(empty.length === 0 ? [] : [`nobody was on call for ${formatList(empty)}`]),
   ].join("; ");
 }
 

@@ -36,7 +36,14 @@ export interface PersonNotification {
   readonly atMs: number;
   /** The page counts for the incident and its rota, but the person was not notified. */
   readonly isUndelivered?: true;
+  /** Nobody was on call for the rota, so the page was not meant for this person either. */
+  readonly isGap?: true;
 }
+
+/** The cause of an entry from `gap-pages.ts`. */
+export const GAP_CAUSE = "gap";
+
+const isGap = ({ details }: RecordEntry): boolean => details.cause === GAP_CAUSE;
 
 /** The ID and the recorded name of whoever acted. Stored history may have neither. */
 export type Actor = Pick<ActionDetails, "name" | "who">;
@@ -115,7 +122,14 @@ export class InterruptionReader {
     this.#notesOf = notesOf;
   }
 
-  add(firing: AlertFiring): void {
+  add(given: AlertFiring): void {
+    // A gap does not count if a later step, a fallback or the next shift was paged.
+    const isCovered =
+      given.record.some(isGap) &&
+      given.record.some((one) => isAttempt(one) && one.details.step !== undefined);
+    const firing = isCovered
+      ? { ...given, record: given.record.filter((one) => !isGap(one)) }
+      : given;
     const attempts = firing.record.filter(isAttempt);
     const sent = attempts.find(({ verb }) => verb === "paged");
     const isPaged = attempts.some((page) => this.#recipientOf(firing, page));
@@ -154,7 +168,8 @@ export class InterruptionReader {
         isAttempt(page) && isWithin(scope, page.atMs) && this.#recipientOf(firing, page);
       if (!person || (scope.rota !== undefined && person.rota !== scope.rota)) return [];
       const failure = undelivered.has(page) && ({ isUndelivered: true } as const);
-      return { page, notice: { ...person, atMs: page.atMs, ...failure } };
+      const gap = isGap(page) && ({ isGap: true } as const);
+      return { page, notice: { ...person, atMs: page.atMs, ...failure, ...gap } };
     });
     const first = pages[0]?.page;
     if (first === undefined) return undefined;

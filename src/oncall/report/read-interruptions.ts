@@ -19,6 +19,7 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { OncallDeps } from "../feature.ts";
 import { dutyAt } from "../schedule.ts";
+import { gapPageOf, gapsIn } from "./gap-pages.ts";
 import { InterruptionReader, type PersonOf } from "./interruptions.ts";
 
 type Uses = OncallDeps & HistoryFeature & { readonly topics: Pick<Topics, "events" | "list"> };
@@ -74,6 +75,13 @@ export async function readInterruptions(
   );
   stream.addActions(actions.filter(({ time }) => time.ms >= sinceMs));
   const query = { topics, ids: [], sinceMs, untilMs: clock.now().ms + 1 };
+  const { directory } = oncall;
+  const span = { from: fromMs, until: query.untilMs };
+  for (const gap of oncall.rotas().flatMap(({ id }) => gapsIn(directory, id, span))) {
+    const during = { ...query, sinceMs: gap.from, untilMs: gap.until, skipsUnwanted: false };
+    for await (const events of pagesOf(during, services))
+      stream.addActions(events.flatMap((event) => gapPageOf(event, directory, personOf) ?? []));
+  }
   for await (const events of pagesOf(query, services)) await stream.addEvents(events);
   const pagedEarlier = pages.filter(({ time }) => time.ms < sinceMs);
   await addEarlierStarts(stream, query, pagedEarlier, services);
@@ -81,7 +89,7 @@ export async function readInterruptions(
   return reader;
 }
 
-type Query = Pick<HistoryQuery, "ids" | "sinceMs" | "topics" | "untilMs">;
+type Query = Pick<HistoryQuery, "ids" | "sinceMs" | "skipsUnwanted" | "topics" | "untilMs">;
 
 /** An alert can page however long ago it began, so this reads back to those that fired at `sinceMs`. */
 async function addEarlierStarts(
@@ -131,11 +139,11 @@ async function addEarlierStarts(
 
 async function* pagesOf(filter: Query, { history }: Uses): AsyncGenerator<readonly HistoryEvent[]> {
   let query: HistoryQuery = {
-    ...filter,
     levels: [],
     match: "",
     limit: HISTORY_READ_MAX,
     skipsUnwanted: true,
+    ...filter,
   };
   for (;;) {
     const { events, isWhole } = await history.read(query);

@@ -154,19 +154,22 @@ interface DimmedRowProps extends SharedRowProps {
   readonly alert: Alert;
 }
 
-interface SilencedRowProps extends DimmedRowProps {
+interface SilencedRowProps extends SharedRowProps {
+  /** The alerts of one silence. */
+  readonly fold: Fold;
   readonly silence: Silence | undefined;
   /** The number of alerts that the silence matches. */
   readonly covered: number;
   readonly end: (id: string) => void;
 }
 
-export function SilencedRow({ alert, silence, covered, end, ...parts }: SilencedRowProps) {
+export function SilencedRow({ fold, silence, covered, end, ...parts }: SilencedRowProps) {
+  const { first: alert } = fold;
   const until =
     silence === undefined ? "silenced" : `until ${formatFutureTime(Date.parse(silence.ends))}`;
   return (
     <AlertRow
-      {...{ fold: singleRow(alert), marks: "", ...parts }}
+      {...{ fold, marks: fold.isMember ? "member" : "", ...parts }}
       statusCell={
         <ul class="outcomes">
           <li class="muted" title={silence?.comment}>

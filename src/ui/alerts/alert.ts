@@ -139,8 +139,9 @@ export function foldIncidents(
   alerts: readonly Alert[],
   unfolded: ReadonlySet<string>,
   section?: string,
+  rowOf = ({ incident }: Alert): string => incident.key + (incident.since ?? ""),
 ): readonly Fold[] {
-  const incidents = Map.groupBy(alerts, ({ incident }) => incident.key + (incident.since ?? ""));
+  const incidents = Map.groupBy(alerts, rowOf);
   const folds = [...incidents].flatMap(([incident, members]): Fold[] => {
     const all = members.sort((a, b) => rankOf(b) - rankOf(a));
     const [first] = all;

@@ -16,7 +16,7 @@ import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
 import { Windowed, WindowedGroups } from "../components/windowed.tsx";
 import { expireBatch, mutedCount } from "../silences/batches.ts";
-import { type Alert, shortTopic } from "./alert.ts";
+import { type Alert, foldIncidents, shortTopic } from "./alert.ts";
 import {
   FiringRow,
   ResolvedRow,
@@ -24,7 +24,7 @@ import {
   type SilenceDraft,
   SilencedRow,
 } from "./alert-rows.tsx";
-import { AllClear, FirstUse } from "./empty-state.tsx";
+import { AllClear, FirstUse, quietTitle } from "./empty-state.tsx";
 import { compileFilter, toggleTerm } from "./filter/filter.ts";
 import { FilterBar } from "./filter/filter-bar.tsx";
 import { HandlerWarnings } from "./handler-warnings.tsx";
@@ -56,7 +56,7 @@ export function AlertsPage({ route }: { route: Route }) {
   const { data, at, refresh } = polled;
   const pending = usePendingAlerts(filter);
   useEffect(() => {
-    setTitle(data?.counts.all.firing === 0 ? "No firing alerts" : "Alerts");
+    setTitle(data?.counts.all.firing === 0 ? quietTitle(data) : "Alerts");
   }, [data]);
   if (data === undefined) return <Loading what="alerts" loadError={polled.loadError} />;
   const isQuiet = data.counts.all.firing === 0;
@@ -136,6 +136,10 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
     scrollTo({ top: 0 });
   };
   const { silenced, resolved } = listing;
+  const silencedRows = useMemo(() => {
+    const batchOf = ({ silence }: Alert): string => alerts.silences.get(silence)?.batch ?? silence;
+    return foldIncidents(silenced, unfolded, "silenced", batchOf);
+  }, [silenced, unfolded, alerts.silences]);
   const matching = isPaged
     ? counts.matching
     : { firing: shown.length, silenced: silenced.length, resolved: resolved.length };
@@ -213,13 +217,15 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
           )}
         </WindowedGroups>
         <PendingAlerts pending={pending} refine={parts.refine} />
-        <DimmedSection name="Silenced" items={silenced} count={matching.silenced}>
-          {(alert) => (
+        <DimmedSection name="Silenced" items={silencedRows} count={matching.silenced}>
+          {(fold) => (
             <SilencedRow
-              key={alert.key}
-              {...{ alert, ...parts }}
-              silence={alerts.silences.get(alert.silence)}
-              covered={mutedCount(alert.silence, alerts.silences.values(), counts.silences) || 1}
+              key={fold.key}
+              {...{ fold, ...parts }}
+              silence={alerts.silences.get(fold.first.silence)}
+              covered={
+                mutedCount(fold.first.silence, alerts.silences.values(), counts.silences) || 1
+              }
               end={(id) => runAction("Could not expire the silence", () => expireBatch(id))}
             />
           )}
@@ -292,12 +298,12 @@ function GroupHead({ group, by, hours }: { group: Group; by: string; hours: Time
 }
 
 /** A dimmed section for silenced or resolved alerts. */
-function DimmedSection(props: {
+function DimmedSection<T>(props: {
   readonly name: string;
-  readonly items: readonly Alert[];
+  readonly items: readonly T[];
   /** Includes the alerts on other pages. */
   readonly count: number;
-  readonly children: (alert: Alert) => ComponentChildren;
+  readonly children: (item: T) => ComponentChildren;
 }) {
   const { name, items, count, children } = props;
   if (items.length === 0) return null;

@@ -41,6 +41,13 @@ export function FirstUse() {
   );
 }
 
+/** For a list in which every firing alert is silenced. */
+export function quietTitle({ counts: { all } }: Alerts): string {
+  return all.silenced === 0
+    ? "No firing alerts"
+    : `${pluralize(all.silenced, "alert")} firing, but silenced`;
+}
+
 /**
  * An empty list could also mean that alerting is broken, so show the state of data, rules and
  * receivers.
@@ -54,7 +61,7 @@ export function AllClear({
   now: number;
   pending: number;
 }) {
-  const { healthAlerts, resolved, tasks, silenced, members } = alerts;
+  const { healthAlerts, resolved, tasks, counts, members } = alerts;
   const load = (signal: AbortSignal) => call("GET /alerts/receivers", { signal });
   const { data } = usePolled("receivers", load, EVERY_MS);
   const receivers = data?.receivers.filter(({ integrations }) => integrations.length > 0);
@@ -63,12 +70,12 @@ export function AllClear({
     latest === undefined
       ? "No alerts in the last 24 hours."
       : `The last alert was resolved ${formatDuration(now - latest.endedMs)} ago.`;
-  const quiet = silenced.length > 0 ? ` ${pluralize(silenced.length, "alert")} silenced.` : "";
+  const lead = (latest || counts.all.silenced === 0) && <p class="lead">{last}</p>;
   if (tasks === undefined || receivers === undefined) {
     return (
       <section class="now well">
-        <h1 class="level-counts">No firing alerts</h1>
-        <p class="lead">{last + quiet}</p>
+        <h1 class="level-counts">{quietTitle(alerts)}</h1>
+        {lead}
         <p class="none">Checking data, rules and receivers…</p>
       </section>
     );
@@ -76,7 +83,7 @@ export function AllClear({
   const { enabled, stopped, points } = tasks;
   const gone = members.filter(({ status }) => status !== "alive");
   const isWell =
-    pending === 0 &&
+    pending + counts.all.silenced === 0 &&
     healthAlerts.length === 0 &&
     gone.length === 0 &&
     stopped.length === 0 &&
@@ -86,9 +93,9 @@ export function AllClear({
     <section class="now well">
       <h1 class="level-counts">
         {isWell && <LevelIcon level="OK" isNamed />}
-        {isWell ? "All clear" : "No firing alerts"}
+        {isWell ? "All clear" : quietTitle(alerts)}
       </h1>
-      <p class="lead">{last + quiet}</p>
+      {lead}
       <dl class="status-summary">
         <StatusCheck isGood={points > 0} name={points > 0 ? "Receiving data" : "No data received"}>
           {points > 0

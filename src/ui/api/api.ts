@@ -27,6 +27,11 @@ export class ApiError extends Error {
   }
 }
 
+export function nullIfMissing(error: ApiError): null {
+  if (error.status === 404) return null;
+  throw error;
+}
+
 /** Aborting a call's signal cancels the request, which lets the server stop its work. */
 export const { call } = createClient(send);
 

@@ -44,7 +44,7 @@ export function useCanCreate(): boolean {
   return usePermits()("team");
 }
 
-/** Whether the user may acknowledge, silence, page people and swap shifts. */
+/** Whether the user may acknowledge, silence and page people. */
 export function useCanRespond(): boolean {
   return usePermits()("respond");
 }

@@ -60,7 +60,14 @@ export function CheckInsPage({ route }: { route: Route }) {
         <ChangesLink kind="check-in" />
       </div>
       <ErrorMessage text={errorText} />
-      {jobs.length === 0 && <EmptyState />}
+      {jobs.length === 0 ? (
+        <Instructions lead="No check-ins yet. " />
+      ) : (
+        <details>
+          <summary>Add a job</summary>
+          <Instructions lead="" />
+        </details>
+      )}
       <Windowed items={jobs} class="lines check-ins">
         {(one) => <JobRow key={`${one.job}\n${one.instance}`} one={one} now={at} remove={remove} />}
       </Windowed>
@@ -68,13 +75,13 @@ export function CheckInsPage({ route }: { route: Route }) {
   );
 }
 
-function EmptyState() {
+function Instructions({ lead }: { lead: string }) {
   const url = new URL("kapacitor/v1/check-ins/backup", document.baseURI);
   return (
     <>
       <p class="lead">
-        No check-ins yet. End a cron job with this request, and an alert fires when the job fails or
-        misses a run:
+        {lead}End a cron job with this request, and an alert fires when the job fails or misses a
+        run. Replace <code>backup</code> with the name of the job:
       </p>
       <Command
         text={`curl -fsS --retry 30 --retry-delay 10 --retry-connrefused -X POST "${url.origin}${url.pathname}?every=1d&exit=$?"`}

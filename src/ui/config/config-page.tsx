@@ -1,6 +1,7 @@
 /** The Configuration page. Overrides are listed first, and can be reset. */
 
-import { useEffect } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
+import { isServiceKind } from "#domain/service-names.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { usePolled } from "../api/polled.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
@@ -14,6 +15,7 @@ import { escapeHidden, Name } from "../components/name.tsx";
 import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
+import { ServiceForm } from "../handlers/service-form.tsx";
 import {
   type ConfigElement,
   formatValue,
@@ -90,7 +92,7 @@ export function ConfigPage({ route }: { route: Route }) {
                 {title} <span class="faint">{elements.length}</span>
               </h2>
               {elements.map((one) => (
-                <Table key={titleOf(one)} one={one} />
+                <Table key={titleOf(one)} one={one} refresh={refresh} />
               ))}
             </section>
           ),
@@ -170,13 +172,24 @@ function FirstCommand({ one }: { one: ConfigElement | undefined }) {
   );
 }
 
-function Table({ one }: { one: ConfigElement }) {
+function Table({ one, refresh }: { one: ConfigElement; refresh: () => void }) {
+  const [isEditing, setEditing] = useState(false);
+  const close = (): void => {
+    setEditing(false);
+    refresh();
+  };
   return (
     <details class="settings">
       <summary>
         <Name>{titleOf(one)}</Name>
         {isChanged(one) && <span class="faint"> overridden</span>}
       </summary>
+      {isEditing && <ServiceForm name={one.section} elementName={one.name} onClose={close} />}
+      {!isEditing && one.isOn && isServiceKind(one.section) && (
+        <button type="button" class="act" onClick={() => setEditing(true)}>
+          Edit<span class="unseen"> {escapeHidden(titleOf(one))}</span>
+        </button>
+      )}
       <dl class="facts">
         {Object.entries(one.options).map(([option, value]) => (
           <>

@@ -3,8 +3,9 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { kindName } from "#domain/service-names.ts";
 import type { ApiError } from "../api/api.ts";
-import { call } from "../api/api.ts";
+import { call, warn, warning } from "../api/api.ts";
 import { useConflict } from "../changes/use-conflict.tsx";
+import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormError } from "../components/form.tsx";
 import { StatusIcon } from "../components/level-icon.tsx";
@@ -25,6 +26,8 @@ import {
 
 interface Props {
   readonly name: string;
+  /** One element of a section that has several. The default is the first enabled one. */
+  readonly elementName?: string;
   readonly onClose: () => void;
   /** Set if the form is shown over another one, which a link to a page would discard. */
   readonly isInDialog?: boolean;
@@ -33,11 +36,13 @@ interface Props {
 /** The result of saving. */
 interface Saved {
   readonly failed: readonly MemberFailure[];
+  /** The server's warning, which names the members that do not have the change. */
+  readonly unreached: string;
   /** The test's error. Empty on success, and undefined while the test is running. */
   readonly test?: string;
 }
 
-export function ServiceForm({ name, onClose, isInDialog = false }: Props) {
+export function ServiceForm({ name, elementName, onClose, isInDialog = false }: Props) {
   useRestoreFocus();
   const [element, setElement] = useState<ConfigElement>();
   const [typed, setTyped] = useState<ReadonlyMap<Setting, string>>(new Map());
@@ -45,8 +50,8 @@ export function ServiceForm({ name, onClose, isInDialog = false }: Props) {
   const [saved, setSaved] = useState<Saved>();
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
-    loadService(name).then(setElement, ({ message }: Error) => setErrorText(message));
-  }, [name]);
+    loadService(name, elementName).then(setElement, ({ message }: Error) => setErrorText(message));
+  }, [name, elementName]);
   useInitialFocus(() => form.current?.querySelector<HTMLElement>(".options input"), [element]);
   const subject = { kind: "override", name: `${name}*` } as const;
   const { conflict, guard } = useConflict<Pick<ConfigElement, "options">>(subject, element, [
@@ -60,9 +65,13 @@ export function ServiceForm({ name, onClose, isInDialog = false }: Props) {
     try {
       const params = { section: element.section, element: element.name };
       const read = () => call("GET /config/:section/:element", { params });
+      warn("");
       const failed = await guard(read, {}, (headers) => saveService(element, typed, headers));
-      setSaved({ failed });
-      setSaved({ failed, test: await testService(name) });
+      const unreached = warning.text;
+      // A modal dialog covers the page's banner, so the form shows the warning.
+      warn("");
+      setSaved({ failed, unreached });
+      setSaved({ failed, unreached, test: await testService(name) });
     } catch (error) {
       setErrorText((error as ApiError).message);
     }
@@ -132,10 +141,11 @@ const typedFor = (typed: ReadonlyMap<Setting, string>, { name }: Setting): strin
 const withoutNamed = (typed: ReadonlyMap<Setting, string>, { name }: Setting) =>
   [...typed].filter(([one]) => one.name !== name);
 
-function Outcome({ name, isInDialog, failed, test }: Saved & Omit<Props, "onClose">) {
+function Outcome({ name, isInDialog, failed, unreached, test }: Saved & Omit<Props, "onClose">) {
   return (
     <div class="covers" role="status">
-      {failed.length === 0 && (
+      <ErrorMessage text={unreached && `Saved, but ${unreached}.`} />
+      {failed.length === 0 && unreached === "" && (
         <p class="status-label success">
           <StatusIcon name="success" /> Saved on all members.
         </p>

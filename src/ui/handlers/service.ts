@@ -21,8 +21,10 @@ const ADVANCED =
 
 export const isAdvanced = ({ name }: Setting): boolean => ADVANCED.test(name);
 
-export async function loadService(name: string): Promise<ConfigElement> {
-  const found = (await load()).filter(({ section }) => section === name);
+export async function loadService(name: string, element?: string): Promise<ConfigElement> {
+  const found = (await load()).filter(
+    (one) => one.section === name && (element ?? one.name) === one.name,
+  );
   const [first] = found;
   if (first === undefined)
     throw new Error(`${name} has no settings that can be changed in the web UI`);

@@ -104,17 +104,11 @@ function Line({ event }: { event: HistoryEvent }) {
     <>
       <div class="what-changed">
         <LevelIcon level={level} />
-        <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
+        <a class="plain" href={linkTo("incident", { topic, id, at: event.time })} dir="auto">
           {escapeHidden(pageTitle(event))}
         </a>
         <small>
-          <a
-            class="link"
-            title="View incident"
-            href={linkTo("incident", { topic, id, at: event.time })}
-          >
-            <Name>{event.rule ?? shortTopic(topic)}</Name>
-          </a>
+          <Name>{event.rule ?? shortTopic(topic)}</Name>
         </small>
       </div>
       <span class="counts">

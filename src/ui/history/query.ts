@@ -2,13 +2,8 @@
 
 import type { RequestQuery } from "#api/endpoints.ts";
 import type { Night } from "#api/oncall-report.ts";
-import type { Matcher } from "#api/silences.ts";
-import { tickReference, tickString } from "#domain/languages/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
-import { literalOf } from "#matchers/matcher.ts";
-import { labelOf } from "#matchers/names.ts";
-import { parseFilterTerm, splitTerms, stripQuotes } from "#matchers/syntax.ts";
-import { ApiError } from "../api/api.ts";
+import { formatMatcher, parseFilterTerm, splitTerms, stripQuotes } from "#matchers/syntax.ts";
 import { lastNight } from "../components/last-night.ts";
 
 export interface Span {
@@ -85,17 +80,14 @@ export function stepOf(span: Span, now: number): string {
 
 const LEVELS: readonly string[] = ["OK", "INFO", "WARNING", "CRITICAL"];
 
-/**
- * Translates a filter such as `topic=disk host=~db.* critical text` to query parameters. Throws an
- * `ApiError` for a matcher that the history API cannot evaluate.
- */
+/** Translates a filter such as `topic=disk host=~db.* critical text` to query parameters. */
 function filterParams(filter: string): HistoryQuery {
-  const conditions: string[] = [];
-  const params: Record<"topic" | "id" | "level" | "text", string[]> = {
+  const params: Record<"topic" | "id" | "level" | "text" | "matcher", string[]> = {
     topic: [],
     id: [],
     level: [],
     text: [],
+    matcher: [],
   };
   for (const term of splitTerms(filter)) {
     const matcher = parseFilterTerm(term);
@@ -107,30 +99,10 @@ function filterParams(filter: string): HistoryQuery {
       continue;
     }
     const { name, isRegex, isEqual } = matcher;
-    const isId = name === "topic" || name === "id";
-    if ((isId || name === "level") && isEqual && !isRegex) params[name].push(value);
-    else if (isId)
-      throw new ApiError(400, `Invalid filter ${term}: the history supports only ${name}=VALUE.`);
-    else conditions.push(name === "level" ? levelCondition(matcher) : tagCondition(matcher));
+    // The history has an index for these.
+    if ((name === "topic" || name === "id" || name === "level") && isEqual && !isRegex)
+      params[name].push(value);
+    else params.matcher.push(formatMatcher(matcher));
   }
-  return conditions.length === 0 ? params : { ...params, match: conditions.join(" AND ") };
-}
-
-/** `level()` is a number, so the server compares the name of each level. */
-function levelCondition(matcher: Matcher): string {
-  const tests = LEVELS.map(
-    (level) => `level() == ${level} AND ${comparison(tickString(level), matcher)}`,
-  );
-  return `(${tests.join(" OR ")})`;
-}
-
-function tagCondition(matcher: Matcher): string {
-  return comparison(tickReference(labelOf(matcher.name)), matcher);
-}
-
-function comparison(operand: string, matcher: Matcher): string {
-  const { value, isRegex, isEqual } = matcher;
-  if (!isRegex) return `${operand} ${isEqual ? "==" : "!="} ${tickString(literalOf(matcher))}`;
-  const regex = value.replace(/\\.|\//gs, (found) => (found === "/" ? "\\/" : found));
-  return `${operand} ${isEqual ? "=~" : "!~"} /^(?:${regex})$/`;
+  return params;
 }

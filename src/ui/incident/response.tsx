@@ -73,9 +73,20 @@ function statusOf({ subject: { level, response }, group: { all, answers }, actio
   const names = answers.flatMap(({ assignee }) => assignee?.name ?? []);
   const open = all.filter(({ acknowledged }) => acknowledged === null).length;
   if (open === all.length) return { text: "Unacknowledged.", detail: "" };
+  const asked = new Set(answers.flatMap(({ assignee }) => assignee?.["reassigned-to"] ?? []));
+  const holders = formatList([...new Set(names)]);
+  if (open === 0 && asked.size > 0) {
+    const { length } = all.filter(({ acknowledged }) => acknowledged?.asked);
+    const part =
+      length < all.length ? `${length} of ${all.length} alerts reassigned` : "Reassigned";
+    return {
+      text: `${part} to ${formatList([...asked])}.`,
+      detail: `They stay assigned to ${holders} until someone else acknowledges them.`,
+    };
+  }
   const detail =
     open === 0
-      ? `Now assigned to ${formatList([...new Set(names)])}.`
+      ? `Now assigned to ${holders}.`
       : `${open} of ${all.length} alerts ${open === 1 ? "is" : "are"} unacknowledged.`;
   return { text, detail };
 }
@@ -100,7 +111,10 @@ function Actions(props: Props) {
   const health = usePolled("health", (signal) => call("GET /alerts/health", { signal }), EVERY_MS);
   const [first] = all;
   if (first === undefined) return null;
-  const open = all.filter(({ acknowledged }) => acknowledged === null);
+  // A reassigned alert waits for someone other than its assignee to acknowledge it.
+  const open = all.filter(
+    ({ acknowledged: ack }) => ack === null || (ack.asked && ack.user !== actions.name),
+  );
   const mine = all.filter(({ acknowledged }) => acknowledged?.user === actions.name);
   const others = all.filter(({ acknowledged: ack }) => ack?.user !== actions.name || ack.asked);
   const resolvable = all.filter((one) => one.resolvable);

@@ -6,7 +6,7 @@ import type { AlertNotifications } from "#api/notifications.ts";
 import type { EventQuery } from "#api/topics.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call, nullIfMissing } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { groupMatchers, matchersOf, THIS_ALERT } from "../silences/draft.ts";
 import { loadEvent } from "./load-event.ts";
@@ -20,15 +20,10 @@ const SAMPLE_SIZE = 20;
 /** The alerts of a large incident are mainly loaded when its timeline has changed. */
 const LARGE_GROUP_MS = 30_000;
 
-/** The history can outlive an alert's state, and the other way around. */
-function nullIfMissing(error: ApiError): null {
-  if (error.status === 404) return null;
-  throw error;
-}
-
 /** Returns either the `whole` incident or the `selected` alert, once it has loaded. */
 export function useIncident(query: Record<"topic" | "id" | "at", string>, selectsAlert: boolean) {
   const key = JSON.stringify(query);
+  // The history can outlive an alert's state, and the other way around.
   const history = usePolled(
     `incident ${key}`,
     (signal) => call("GET /alerts/incident", { query, signal }).catch(nullIfMissing),

@@ -20,7 +20,7 @@ import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
-import { browserZone } from "../oncall/zone.ts";
+import { browserZone, longTime } from "../oncall/zone.ts";
 import { NightLanes } from "./night-lanes.tsx";
 import { NoisyRules } from "./noisy-rules.tsx";
 import { PagesByRule } from "./pages-by-rule.tsx";
@@ -64,14 +64,19 @@ export function OnCallReportPage({ route }: { route: Route }) {
   if (data === undefined) return <Loading what="the on-call report" loadError={polled.loadError} />;
   const { incidents: alerts = data.alerts, lead, text, title } = data;
   const isQuiet = alerts.every(({ woke }) => woke.length === 0);
+  const isWell = isQuiet && alerts.every(({ notified }) => notified.length > 0);
+  const [from, until] = [data.from, data.until].map((at) =>
+    longTime(browserZone(), Date.parse(at)),
+  );
+  const period = past === "shift" ? `Rota ${rota}, from ${from} to ${until}.` : "";
   return (
     <>
       <StaleWarning polled={polled} />
       <section class="now">
         <BackLink page="oncall">On call</BackLink>
         <div class="heading">
-          <h1 class={isQuiet ? "level-counts" : ""}>
-            {isQuiet ? (
+          <h1 class={isWell ? "level-counts" : ""}>
+            {isWell ? (
               <span>
                 <LevelIcon level="OK" isNamed />
                 {title}
@@ -87,9 +92,10 @@ export function OnCallReportPage({ route }: { route: Route }) {
             onChange={(name) => updateRoute(route, { past: name === "night" ? "" : name })}
           />
           <div class="go">
-            <CopyButton label="Copy as text" text={text} />
+            <CopyButton label="Copy as text" text={`${period}\n${text}`.trimStart()} />
           </div>
         </div>
+        {period !== "" && <p class="lead">{escapeHidden(period)}</p>}
         {lead !== "" && <p class="lead">{escapeHidden(lead)}</p>}
         {data.gaps?.map((gap) => (
           <p key={gap} role="note">

@@ -34,6 +34,7 @@ import type { OnCall, Schedule } from "./schedule.ts";
 import { loadOnCall } from "./schedule.ts";
 import { PersonPicker, type Self, useSelf } from "./self.tsx";
 import { SwapRequests } from "./swap-requests.tsx";
+import { useSwapScope } from "./use-swap-scope.ts";
 import { DayHeads } from "./weeks.tsx";
 import { browserZone, dateIn, dayName, longTime, zoneCity } from "./zone.ts";
 
@@ -138,12 +139,15 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           ({ id }) => teamOfPerson(id) === team || listed.some((rota) => rota.people.includes(id)),
         );
   const canEdit = useCanCreate();
-  const canSwap = useCanRespond();
+  const canPage = useCanRespond();
+  const scopeOf = useSwapScope();
+  const canSwap = (rota: string): boolean =>
+    rotas.some((one) => one.id === rota && scopeOf(one) !== "none");
   const [isPaging, setPaging] = useState(false);
   /** The URL can select a shift whose swap form is opened. */
   const [opened, open] = useState<Opened | undefined>(() => {
     const [rota, from] = [route.query.get("rota"), route.query.get("from")];
-    return rota === null || from === null || !canSwap ? undefined : shiftAt(rotas, rota, from);
+    return rota === null || from === null ? undefined : shiftAt(rotas, rota, from);
   });
   const [made, setMade] = useState<SwapResult & { readonly in: string }>();
   const { errorText, runAction } = useActionRunner(refresh);
@@ -168,7 +172,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
                 My page
               </a>
             )}
-            {canSwap && (
+            {canPage && (
               <button
                 type="button"
                 class="act"
@@ -197,7 +201,8 @@ function Rotas({ data, calendar, route, refresh }: Props) {
         <Problems
           {...{ problems, people }}
           zone={calendar.zone}
-          fill={canSwap ? fill : undefined}
+          fill={canPage || rotas.some(({ id }) => canSwap(id)) ? fill : undefined}
+          canFill={canSwap}
         />
         <CalendarPager {...{ route, calendar }} />
       </section>
@@ -211,7 +216,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           {listed.map((rota) => (
             <RotaRow
               key={rota.id}
-              {...{ rota, rotas, people, calendar, self, canSwap, opened }}
+              {...{ rota, rotas, people, calendar, self, scopeOf, opened }}
               open={(next) => {
                 setMade(undefined);
                 open(next);

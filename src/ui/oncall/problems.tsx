@@ -18,9 +18,10 @@ interface Props {
   readonly zone: string;
   /** Opens the swap form for the shift. If undefined, no actions are shown. */
   readonly fill?: ((problem: CoverageProblem) => void) | undefined;
+  readonly canFill?: (rota: string) => boolean;
 }
 
-export function Problems({ problems: all, people, zone, fill }: Props) {
+export function Problems({ problems: all, people, zone, fill, canFill }: Props) {
   const [canEdit, userName] = [useCanCreate(), useUserName()];
   // A person without contact methods is reported once per rota, so remove the duplicates.
   const problems = all.filter(
@@ -43,7 +44,7 @@ export function Problems({ problems: all, people, zone, fill }: Props) {
               Add contact method
             </a>
           )}
-        {fill !== undefined && problem.kind !== "no-way" && (
+        {fill !== undefined && problem.kind !== "no-way" && canFill?.(problem.rota) && (
           <button type="button" class="link" onClick={() => fill(problem)}>
             {problem.kind === "gap" ? "Fill gap" : "Find cover"}
           </button>

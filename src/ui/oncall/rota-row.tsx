@@ -11,6 +11,7 @@ import type { Schedule } from "./schedule.ts";
 import { nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
 import { SwapForm } from "./swap-form.tsx";
+import type { SwapScope } from "./use-swap-scope.ts";
 import { Weeks } from "./weeks.tsx";
 import { browserZone, longTime, shortTime, zoneCity } from "./zone.ts";
 
@@ -27,7 +28,7 @@ interface Props {
   readonly people: readonly Person[];
   readonly calendar: Calendar;
   readonly self: Self;
-  readonly canSwap: boolean;
+  readonly scopeOf: (rota: Schedule) => SwapScope;
   readonly opened: Opened | undefined;
   readonly open: (opened: Opened | undefined) => void;
   /** The swap that was just created. */
@@ -37,7 +38,7 @@ interface Props {
 }
 
 export function RotaRow(props: Props) {
-  const { rota, rotas, people, calendar, self, canSwap, opened, open, made } = props;
+  const { rota, rotas, people, calendar, self, scopeOf, opened, open, made } = props;
   const { id, now, next } = rota;
   const { zone } = calendar;
   const bars = useMemo(() => barsOf(rota), [rota]);
@@ -50,6 +51,10 @@ export function RotaRow(props: Props) {
     (bar) => bar.rota === now.rota && bar.from <= calendar.now && bar.until > calendar.now,
   );
   const chosen = bars.find(isOpen);
+  // A shift can come from the off-hours rota, which may belong to another team.
+  const rotaOf = (bar: Bar | undefined): Schedule =>
+    rotas.find((one) => one.id === bar?.rota) ?? rota;
+  const canSwap = (bar: Bar | undefined): boolean => scopeOf(rotaOf(bar)) !== "none";
   const isMine = now.who !== "" && now.who === self.person?.id;
   const inZone = zone === browserZone() ? "" : ` ${zoneCity(zone)} time`;
   // Beyond six days, a weekday would be ambiguous.
@@ -72,9 +77,9 @@ export function RotaRow(props: Props) {
         name={id}
         members={rota.people}
         self={self.person?.id}
-        pressing={canSwap ? { press, isOpen } : undefined}
+        pressing={bars.some(canSwap) ? { press, isOpen } : undefined}
       />
-      {canSwap && current !== undefined && (
+      {canSwap(current) && current !== undefined && (
         <button
           type="button"
           class="act"
@@ -85,10 +90,11 @@ export function RotaRow(props: Props) {
           <span class="unseen"> {escapeHidden(id)}</span>
         </button>
       )}
-      {chosen !== undefined && (
+      {chosen !== undefined && canSwap(chosen) && (
         <SwapForm
           key={`${chosen.rota} ${chosen.from}`}
-          rota={rotas.find((one) => one.id === chosen.rota) ?? rota}
+          rota={rotaOf(chosen)}
+          isOwnOnly={scopeOf(rotaOf(chosen)) === "own"}
           bar={chosen}
           {...{ calendar, people, self }}
           onCancel={() => open(undefined)}
@@ -135,7 +141,7 @@ export function RotaRow(props: Props) {
               {isMine ? "You stay" : `${escapeHidden(nameOrNobody(people, now.who))} stays`} on call
               until <Name>{nameOf(people, swap.who)}</Name> accepts.
             </span>
-            {canSwap && (
+            {scopeOf(rota) === "any" && (
               <button type="button" class="link" onClick={() => props.onUndo(swap.id)}>
                 Cancel request
               </button>

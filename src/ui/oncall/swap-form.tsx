@@ -28,6 +28,8 @@ const ALERTS_MAX = 2;
 interface Props {
   /** The rota that the shift comes from, which may be the off-hours rota. */
   readonly rota: Pick<Schedule, "id" | "people">;
+  /** The user may only take the shift, and undo that. */
+  readonly isOwnOnly: boolean;
   readonly bar: Bar;
   readonly calendar: Calendar;
   readonly people: readonly Person[];
@@ -39,7 +41,7 @@ interface Props {
 }
 
 export function SwapForm(props: Props) {
-  const { rota, bar, calendar, people, self, onDone, onUndo, onCancel } = props;
+  const { rota, isOwnOnly, bar, calendar, people, self, onDone, onUndo, onCancel } = props;
   const { zone, now } = calendar;
   const isNow = bar.from <= now;
   const parts = swapPeriods(bar, calendar);
@@ -88,10 +90,10 @@ export function SwapForm(props: Props) {
   };
   // People with time off are listed last.
   const others = rota.people
-    .filter((id) => id !== bar.who && id !== me?.id)
+    .filter((id) => !isOwnOnly && id !== bar.who && id !== me?.id)
     .toSorted((a, b) => Number(isAway(a)) - Number(isAway(b)));
   const listedIds = new Set([...others.slice(0, BUTTONS_MAX), bar.who, me?.id]);
-  const rest = people.filter(({ id }) => !listedIds.has(id));
+  const rest = people.filter(({ id }) => !isOwnOnly && !listedIds.has(id));
   const isMine = bar.who !== "" && bar.who === me?.id;
   const button = (id: string, words: string, isFirst: boolean) => (
     <button
@@ -178,14 +180,14 @@ export function SwapForm(props: Props) {
           </select>
         )}
         {other !== "" && button(other, `Assign to ${nameOf(people, other)}`, false)}
-        {bar.who !== "" && (
+        {bar.who !== "" && !isOwnOnly && (
           <button type="button" class="link" disabled={isSending} onClick={() => assign("")}>
             Put nobody on call
           </button>
         )}
-        {bar.swap !== "" && bar.instead !== "" && (
+        {bar.swap !== "" && (isMine || !isOwnOnly) && (
           <button type="button" class="link" onClick={() => onUndo(bar.swap)}>
-            Return to {escapeHidden(nameOf(people, bar.instead))}
+            Undo swap
           </button>
         )}
         <button type="button" class="link" onClick={onCancel}>

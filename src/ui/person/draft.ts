@@ -1,6 +1,7 @@
 /** Converts between the person form and a person definition. */
 
 import type { ContactMethod, Person } from "#api/oncall.ts";
+import { CONTACT_SERVICES } from "#domain/contact-services.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { durationMs } from "../components/format.ts";
 import { beginOf, type Calendar } from "../oncall/calendar.ts";
@@ -25,6 +26,15 @@ export function draftOf(known: Person | undefined, id = ""): Draft {
 export function definitionOf({ id, name, zone, ways, away }: Draft): Person {
   const days = away.filter(({ first }) => first !== "").map(daysText);
   return { id, name: name.trim() || id, zone, ways: ways.map(withoutEmpty), away: days };
+}
+
+/** Throws for a new method without an address. A saved one may use the default of its service. */
+export function checkAddresses(ways: Draft["ways"], saved: Draft["ways"]): void {
+  for (const [i, { kind, options }] of ways.entries()) {
+    const service = CONTACT_SERVICES.find((one) => one.kind === kind);
+    if (service && !options && !saved.some((one) => one.kind === kind && !one.options))
+      throw new Error(`ways[${i}]: ${service.label} is missing`);
+  }
 }
 
 /** Removes empty options. */

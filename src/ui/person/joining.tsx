@@ -1,5 +1,6 @@
 /** The sign-in and the rotas that a new person gets in the same form. */
 
+import { checkNewPassword } from "#domain/passwords.ts";
 import { call, ifUnchanged } from "../api/api.ts";
 import { usePermits } from "../api/user.ts";
 import { Name } from "../components/name.tsx";
@@ -23,13 +24,23 @@ export async function changeRotation(
   await call("PUT /rotas/:id", { params: { id }, body, headers: ifUnchanged(current) });
 }
 
-/** The user has the person's ID as their name, which links the two. It can be repeated after an error. */
-export async function join(id: string, { password, rotas }: Joining): Promise<void> {
-  for (const rota of rotas) await changeRotation(rota, (people) => [...new Set([...people, id])]);
-  if (password !== "")
-    await call("POST /users", {
-      body: { name: id, password, type: "normal", permissions: ["respond"] },
-    });
+/** Saves a new person with their user, or neither. Equal names link the two. */
+export async function withUser<T>(
+  id: string,
+  password: string,
+  save: () => Promise<T>,
+): Promise<T> {
+  if (password === "") return save();
+  checkNewPassword(password);
+  await call("POST /users", {
+    body: { name: id, password, type: "normal", permissions: ["respond"] },
+  });
+  try {
+    return await save();
+  } catch (error) {
+    await call("DELETE /users/:name", { params: { name: id } });
+    throw error;
+  }
 }
 
 interface Props {

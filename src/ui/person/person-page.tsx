@@ -3,7 +3,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Preconditions } from "#api/client.ts";
 import type { Person } from "#api/oncall.ts";
-import { checkNewPassword } from "#domain/passwords.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanCreate, useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
@@ -28,6 +27,7 @@ import { Problems } from "../oncall/problems.tsx";
 import type { OnCall } from "../oncall/schedule.ts";
 import { loadOnCall } from "../oncall/schedule.ts";
 import { useSelf } from "../oncall/self.tsx";
+import { useSwapScope } from "../oncall/use-swap-scope.ts";
 import { browserZone, clockIn, formatEnd, zoneCity } from "../oncall/zone.ts";
 import { optionOf, useOnCallHandlers } from "../rota/referring-handlers.tsx";
 import { ZoneField } from "../rota/rota-form.tsx";
@@ -35,6 +35,7 @@ import { Subscription } from "../rota/subscription.tsx";
 import { TeamField } from "../teams/team-field.tsx";
 import { ContactMethods } from "./contact-methods.tsx";
 import {
+  checkAddresses,
   type Draft,
   definitionOf,
   draftOf,
@@ -43,7 +44,7 @@ import {
   type PersonShift,
   shiftsOf,
 } from "./draft.ts";
-import { type Joining, JoiningFields, join } from "./joining.tsx";
+import { changeRotation, type Joining, JoiningFields, withUser } from "./joining.tsx";
 import { NotificationTimeline } from "./notification-timeline.tsx";
 import { OwnMethods } from "./own-methods.tsx";
 import { Removal } from "./removal.tsx";
@@ -108,6 +109,9 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
   const isSelfService = !canEdit && canRespond && userName === wanted;
   const canSave = canEdit || isSelfService;
   const canEditAll = useCanEdit();
+  const scopeOf = useSwapScope();
+  const canSwap = (rota: string): boolean =>
+    data.rotas.some((one) => one.id === rota && scopeOf(one) === "any");
   const self = useSelf(data.people);
   const isOwn =
     userName === "" ? canEditAll && self.person?.id === wanted : canRespond && userName === wanted;
@@ -129,14 +133,16 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     const methods = JSON.stringify(ways) === JSON.stringify(base?.ways) ? {} : { methods: ways };
     if (isSelfService)
       return call("PATCH /people/:id", { params: { id }, body: { away, ...methods }, headers });
-    if (joining?.password) checkNewPassword(joining.password);
-    const made = await store.save(person, headers);
+    checkAddresses(ways, base?.ways ?? []);
+    const made = await withUser(id, joining?.password ?? "", () => store.save(person, headers));
     if (joining === undefined) return made;
     try {
-      await join(id, joining);
+      for (const rota of joining.rotas)
+        await changeRotation(rota, (people) => [...new Set([...people, id])]);
     } catch (error) {
-      // The next attempt edits the person that now exists.
+      // The next attempt edits the person and the user that now exist.
       begin(made);
+      setJoining({ ...joining, password: "" });
       throw error;
     }
     return made;
@@ -306,7 +312,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
         )}
       </fieldset>
       {id !== "" && (
-        <UpcomingShifts turns={turns} canSwap={canRespond} people={data.people} now={at} />
+        <UpcomingShifts turns={turns} canSwap={canSwap} people={data.people} now={at} />
       )}
       {id !== "" && isOwn && (
         <div class="narrow">

@@ -9,6 +9,9 @@ import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { Loading } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { nameOrNobody } from "../oncall/rota-row.tsx";
+import { browserZone, longTime } from "../oncall/zone.ts";
+import { loadAccounts } from "../users/user.ts";
 import { changeRotation } from "./joining.tsx";
 
 const EVERY_MS = 10_000;
@@ -22,14 +25,17 @@ interface Plan {
   /** Access ends first, in case a later step fails. */
   readonly steps: readonly Step[];
   readonly obstacles: readonly string[];
+  /** The shifts that change, with the gaps first. */
+  readonly shifts: readonly { readonly text: string; readonly isGap: boolean }[];
 }
 
 async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Promise<Plan> {
-  const [{ rotas }, { acks }, { steps: named }, { accounts }] = await Promise.all([
+  const [{ rotas }, { acks }, { steps: named, shifts }, { people }, accounts] = await Promise.all([
     call("GET /oncall", { signal }),
     call("GET /alerts/acks", { signal }),
     call("GET /people/:id/steps", { params: { id }, signal }),
-    endsSignIn ? call("GET /accounts", { signal }) : { accounts: [] },
+    call("GET /people", { signal }),
+    endsSignIn ? loadAccounts(signal) : [],
   ]);
   const own = rotas.filter(({ people }) => people.includes(id));
   const swaps = rotas.flatMap((rota) => rota.swaps).filter(({ who }) => who === id);
@@ -37,8 +43,7 @@ async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Pro
   const steps: readonly (Step | false)[] = [
     ...accounts
       .filter(({ person }) => person === id)
-      .map(({ name, sessions, tokens }) => {
-        const held = `${pluralize(sessions, "session")} and ${pluralize(tokens, "API token")}`;
+      .map(({ name, held }) => {
         return {
           text: /^(oidc|proxy):/.test(name)
             ? `${held} of ${name}. Also remove them at your identity provider, or they can sign in again.`
@@ -54,7 +59,7 @@ async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Pro
         ),
     },
     ...own.map((rota) => ({
-      text: `Their shifts in ${rota.id}.${rota.now.who === id ? " They are on call now, so the next person takes over." : ""}`,
+      text: `Their shifts in ${rota.id}.`,
       run: () => changeRotation(rota.id, (people) => people.filter((one) => one !== id)),
     })),
     held > 0 && {
@@ -67,6 +72,14 @@ async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Pro
   ];
   return {
     steps: steps.filter((step) => step !== false),
+    shifts: shifts
+      .map(({ from, now, rota, until, was }) => {
+        const [start, end] = [from, until].map((at) => longTime(browserZone(), Date.parse(at)));
+        const [before, after] = [was, now].map((who) => nameOrNobody(people, who ?? ""));
+        const text = `${rota}, ${start} to ${end}: ${after} is on call instead of ${before}.`;
+        return { text, isGap: now === null };
+      })
+      .sort((a, b) => Number(b.isGap) - Number(a.isGap)),
     obstacles: [
       ...own
         .filter(({ people }) => people.length === 1)
@@ -109,6 +122,18 @@ export function Removal({ person: { id, name }, close }: { person: Person; close
           <li key={text}>{escapeHidden(text)}</li>
         ))}
       </ul>
+      {plan.shifts.length > 0 && (
+        <>
+          <h2 class="part">Shifts that change in the next four weeks</h2>
+          <ul>
+            {plan.shifts.map(({ text, isGap }) => (
+              <li key={text} class={isGap ? "failure" : ""}>
+                {escapeHidden(text)}
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
       {[...plan.obstacles, errorText].map((text) => (
         <ErrorMessage key={text} text={text} />
       ))}

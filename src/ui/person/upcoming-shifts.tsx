@@ -16,7 +16,7 @@ interface Props {
   readonly turns: readonly PersonShift[];
   readonly people: readonly Person[];
   readonly now: number;
-  readonly canSwap: boolean;
+  readonly canSwap: (rota: string) => boolean;
 }
 
 export function UpcomingShifts({ turns, people, now, canSwap }: Props) {
@@ -55,7 +55,7 @@ export function UpcomingShifts({ turns, people, now, canSwap }: Props) {
               {shift.instead !== "" && shift.follower !== "" && ", "}
               {shift.follower !== "" && `then ${escapeHidden(nameOf(people, shift.follower))}`}
             </span>
-            {canSwap && (
+            {canSwap(shift.in) && (
               <a
                 class="link"
                 href={linkTo("oncall", {

@@ -45,6 +45,8 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
   const addStep = (): void =>
     setTyped({ ...typed, rota: "", next: "", steps: stepsText([{ rota, next }, {}]) });
   const isFirst = routes.length === 0;
+  // Without an address, the preview would only report that it is missing.
+  const hasAddress = rota || type.startsWith("service:") || Object.keys(typed).length > 0;
   const [kinds, setKinds] = useState<readonly Kind[]>([]);
   // Without the kinds, the menu only has another order.
   useEffect(() => void loadKinds().then(setKinds, () => {}), []);
@@ -71,16 +73,7 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
           ? "New receiver"
           : `${integration ? form?.title : "New integration"} of ${receiver}`
       }
-      previewed={
-        isFirst && target.receiver
-          ? {
-              action: "add-receiver",
-              receiver: target.receiver,
-              ...(rota && { type, values: { rota, group: "true" } }),
-              ...(steps && { type, values: { steps, group: "true" } }),
-            }
-          : undefined
-      }
+      previewed={isFirst && target.receiver && hasAddress ? edit : undefined}
     >
       {isFirst && (
         <p class="aside">

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { formatLevelCounts } from "#api/level-counts.ts";
-import type { RecurringSilence } from "#api/silences.ts";
+import type { RecurringSilence, Silence } from "#api/silences.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { call } from "../api/api.ts";
@@ -19,25 +19,28 @@ import { useMatchCount } from "./use-match-count.ts";
 interface Props {
   /** The maintenance window to edit. */
   readonly plan?: RecurringSilence;
+  /** The silence to edit. */
+  readonly edited?: Silence;
   /** The initial text of the matchers. */
   readonly proposed?: string | null;
   readonly close: () => void;
   readonly refresh: () => void;
 }
 
-const formatMatchers = (plan: RecurringSilence | undefined): string =>
+const formatMatchers = (plan: RecurringSilence | Silence | undefined): string =>
   (plan?.matchers ?? []).map(formatMatcher).join(" ");
 
-export function ManualSilenceForm({ plan, proposed, close, refresh }: Props) {
-  const [text, setText] = useState(() => proposed ?? formatMatchers(plan));
+export function ManualSilenceForm({ plan, edited, proposed, close, refresh }: Props) {
+  const [text, setText] = useState(() => proposed ?? formatMatchers(plan ?? edited));
   const [isWeekly, setWeekly] = useState(plan !== undefined);
   const { matchers, errorText } = parseMatchers(text);
   const { levels, total: covered } = useMatchCount(matchers);
-  const { data: known } = useDebounced(
+  const { data: known, error } = useDebounced(
     matchers.length === 0 ? undefined : matchers.map(formatMatcher),
     (all, signal) => call("POST /alerts/silences/preview", { body: { matchers: all }, signal }),
   );
-  const problem = errorText || matcherWarnings(matchers).join(" ") || known?.hints.join(" ") || "";
+  const invalid = errorText || (error?.status === 400 && error.message);
+  const problem = invalid || matcherWarnings(matchers).join(" ") || known?.hints.join(" ") || "";
   const others = [
     ...(known?.alerts ? [pluralize(known.alerts, "pending or recent alert")] : []),
     ...(known?.series ? [`the labels of ${pluralize(known.series, "series", "series")}`] : []),
@@ -64,7 +67,7 @@ export function ManualSilenceForm({ plan, proposed, close, refresh }: Props) {
         {problem}
       </p>
       <MutedList preview={known} />
-      {plan === undefined && (
+      {plan === undefined && edited === undefined && (
         <Permitted to="api">
           <RadioGroup
             legend="Repeat"
@@ -90,7 +93,14 @@ export function ManualSilenceForm({ plan, proposed, close, refresh }: Props) {
     <SilenceForm
       silences={matchers.length === 0 ? [] : [matchers]}
       covered={covered}
-      covers={covered === 0 ? unfired : `Matches ${formatLevelCounts(levels)}.`}
+      edited={edited}
+      covers={
+        invalid
+          ? "The matchers are invalid."
+          : covered === 0
+            ? unfired
+            : `Matches ${formatLevelCounts(levels)}.`
+      }
       isOfAlert={false}
       onCancel={close}
       onDone={done}

@@ -1,15 +1,15 @@
-/** The form that creates a silence. `children` are the matcher fields. */
+/** The form that creates or edits a silence. `children` are the matcher fields. */
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { Matcher } from "#api/silences.ts";
+import type { Matcher, Silence } from "#api/silences.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { formatFutureTime, pluralize } from "../components/format.ts";
+import { formatFutureTime, formatTimeField, pluralize } from "../components/format.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { newBatchName } from "./batches.ts";
-import { LENGTHS, type Length, silenceCommand } from "./draft.ts";
+import { endingAt, LENGTHS, type Length, silenceCommand } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 import { ReasonFields } from "./reason-fields.tsx";
 
@@ -24,6 +24,7 @@ interface Props {
   readonly isOfAlert: boolean;
   /** Whether "End with these alerts" is ticked at first. */
   readonly endsWithAlerts?: boolean;
+  readonly edited?: Silence | undefined;
   /** The matchers are not final yet. */
   readonly isLoading?: boolean;
   readonly onDone: () => void;
@@ -33,16 +34,22 @@ interface Props {
 
 export function SilenceForm(props: Props) {
   useRestoreFocus();
-  const { silences, covered, covers, isOfAlert, onDone, onCancel, children } = props;
-  const [length, setLength] = useState<Length>(LENGTHS[1]);
-  const [starts, setStarts] = useState("");
-  const [comment, setComment] = useState("");
-  const [endsWithAlerts, setEndsWithAlerts] = useState(props.endsWithAlerts === true);
+  const { silences, covered, covers, isOfAlert, edited, onDone, onCancel, children } = props;
+  const [length, setLength] = useState<Length>(
+    edited ? endingAt(Date.parse(edited.ends)) : LENGTHS[1],
+  );
+  const [starts, setStarts] = useState(
+    edited?.status === "pending" ? formatTimeField(Date.parse(edited.starts)) : "",
+  );
+  const [comment, setComment] = useState(edited?.comment ?? "");
+  const [endsWithAlerts, setEndsWithAlerts] = useState(
+    (edited?.["end-with-alerts"] ?? props.endsWithAlerts) === true,
+  );
   // A retry after a failure continues the same batch.
   const [batch] = useState(newBatchName);
   const user = useUserName();
   const { name, remember } = useOwnName();
-  const [typed, setTyped] = useState(name);
+  const [typed, setTyped] = useState(edited?.author ?? name);
   const [errorText, setErrorText] = useState("");
   const [isSending, setSending] = useState(false);
   const form = useRef<HTMLFormElement>(null);
@@ -67,14 +74,15 @@ export function SilenceForm(props: Props) {
             matchers,
             ...end,
             ...(later === undefined ? {} : { starts: isoOf(later) }),
-            author: by,
+            author: (user && edited?.author) || by,
             comment,
+            ...(edited && { replaces: edited.id }),
             ...(silences.length > 1 && { batch }),
             ...(endsWithAlerts && { "end-with-alerts": true }),
           },
         });
       }
-      if (user === "") remember(typed);
+      if (user === "" && !edited) remember(typed);
       onDone();
     } catch (error) {
       setErrorText((error as ApiError).message);
@@ -135,7 +143,7 @@ export function SilenceForm(props: Props) {
         <button type="button" class="link" onClick={onCancel}>
           Cancel
         </button>
-        {!isEmpty && (
+        {!isEmpty && !edited && (
           <details class="aside cli">
             <summary>CLI</summary>
             <code>
@@ -159,7 +167,7 @@ function Covers({ errorText, isEmpty, covers, endsWithAlerts }: CoversProps) {
   return (
     <p class="covers" role="status">
       {errorText !== "" ? (
-        <span class="failure">Could not create the silence: {errorText}</span>
+        <span class="failure">Could not save the silence: {errorText}</span>
       ) : isEmpty ? (
         "Add at least one matcher."
       ) : (

@@ -147,6 +147,7 @@ interface LineProps {
 function SilenceLine({ batch, covered, now, refresh, end }: LineProps) {
   const [silence] = batch;
   const [extending, setExtending] = useState<Extending>("no");
+  const [isEditing, setEditing] = useState(false);
   const { status, matchers, author, comment } = silence;
   const [starts, ends] = [Date.parse(silence.starts), Date.parse(silence.ends)];
   const wait =
@@ -189,6 +190,16 @@ function SilenceLine({ batch, covered, now, refresh, end }: LineProps) {
       ) : (
         <span class="go">
           <Permitted to="respond">
+            {batch.length === 1 && !silence.plan && (
+              <button
+                type="button"
+                class="link"
+                aria-expanded={isEditing}
+                onClick={() => setEditing(!isEditing)}
+              >
+                Edit<span class="unseen"> {escapeHidden(name)}</span>
+              </button>
+            )}
             <button
               type="button"
               class="link"
@@ -208,6 +219,9 @@ function SilenceLine({ batch, covered, now, refresh, end }: LineProps) {
             />
           </Permitted>
         </span>
+      )}
+      {isEditing && (
+        <ManualSilenceForm edited={silence} close={() => setEditing(false)} refresh={refresh} />
       )}
       {(extending === "asked" || extending === "sending") && (
         <Extend

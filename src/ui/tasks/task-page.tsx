@@ -1,12 +1,12 @@
 /** The task details page: status, script, pipeline and `httpOut` results. */
 
-import { useEffect } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import type { MemberTasks } from "#api/cluster.ts";
 import { nodeLabel } from "#api/node-label.ts";
 import type { RuleStatus } from "#api/rule-status.ts";
 import type { Task } from "#api/tasks.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { type ApiError, call, nullIfMissing } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
@@ -19,7 +19,7 @@ import { Permitted } from "../components/permitted.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
-import { setStatusForTeam } from "../teams/apply.ts";
+import { deleteForTeam, setStatusForTeam } from "../teams/apply.ts";
 import { PipelineGraph } from "./pipeline-graph.tsx";
 import { endpointsOf, Results } from "./results.tsx";
 import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
@@ -49,14 +49,18 @@ export function TaskPage({ route }: { route: Route }) {
   const id = route.query.get("id") ?? "";
   const { data, loadError, refresh } = usePolled(
     `task ${id}`,
-    (signal) => load(id, signal),
+    (signal) => load(id, signal).catch(nullIfMissing),
     EVERY_MS,
   );
   const rule = useRuleStatus(id);
   useEffect(() => {
     setTitle(escapeHidden(id));
   }, [id]);
-  if (data === undefined) return <Missing loadError={loadError} />;
+  const shownId = useRef<string>(undefined);
+  if (data === undefined) return <Missing text={loadingText(loadError)} />;
+  if (data === null)
+    return <Missing text={shownId.current === id ? "This rule has been deleted. " : NOT_FOUND} />;
+  shownId.current = id;
   const { task, members, yaml } = data;
   const all = summarizeRuns(id, members);
   return (
@@ -113,14 +117,15 @@ function Script({ task }: { task: Task }) {
   );
 }
 
-function Missing({ loadError }: { loadError: ApiError | undefined }) {
+const NOT_FOUND = "Rule not found. It was deleted, or exists only on another member. ";
+
+const loadingText = (error: ApiError | undefined): string =>
+  error === undefined ? "Loading the rule… " : `Could not load the rule: ${error.message}. `;
+
+function Missing({ text }: { text: string }) {
   return (
     <p class="none page">
-      {loadError === undefined
-        ? "Loading the rule…"
-        : loadError.status === 404
-          ? "Rule not found on this member. It may exist only on another member. "
-          : `Could not load the rule: ${loadError.message}. `}
+      {text}
       <a class="link" href="#tasks">
         All rules
       </a>
@@ -148,6 +153,13 @@ function Head({ task, all, rule, refresh }: HeadProps) {
         : call("PATCH /tasks/:id", { params: { id: task.id }, body: { status } }),
     );
   };
+  const remove = (): void =>
+    void runAction(`Could not delete ${task.id}`, async () => {
+      await (task.team && !canEditAll
+        ? deleteForTeam(task.team, "task", task.id)
+        : call("DELETE /tasks/:id", { params: { id: task.id } }));
+      location.hash = "#tasks";
+    });
   const reset = (): void =>
     void runAction(`Could not reset ${task.id}`, () =>
       call("POST /tasks/:id/reset", { params: { id: task.id } }),
@@ -194,6 +206,12 @@ function Head({ task, all, rule, refresh }: HeadProps) {
                 Enable
               </button>
             )}
+            <ConfirmButton
+              action="Delete"
+              target={task.id}
+              warning="A deleted rule raises no alerts."
+              onConfirm={remove}
+            />
           </Permitted>
         </p>
       </div>

@@ -26,16 +26,6 @@ const load = async (signal: AbortSignal): Promise<TaskCounts> =>
 
 const isFailing = ({ status, error }: Task): boolean => status === "enabled" && error !== "";
 
-/** Builds a glob pattern for a case-insensitive substring search. */
-function patternOf(text: string): string {
-  const letters = [...text.trim()].map((letter) => {
-    const [small, large] = [letter.toLowerCase(), letter.toUpperCase()];
-    if (small !== large) return `[${small}${large}]`;
-    return /[\\*?[]/.test(letter) ? `\\${letter}` : letter;
-  });
-  return letters.length === 0 ? "" : `*${letters.join("")}*`;
-}
-
 export function TasksPage({ route }: { route: Route }) {
   const polled = usePolled("tasks", load, EVERY_MS);
   const { data: counts } = polled;
@@ -47,9 +37,9 @@ export function TasksPage({ route }: { route: Route }) {
     return <Loading what="rules" loadError={polled.loadError} />;
   }
   const running = counts === undefined ? 0 : counts.enabled - counts.failed;
-  const pattern = patternOf(filter);
+  const search = filter.trim();
   const team = teamIn(route);
-  const query = { pattern, ...(team && { team }) };
+  const query = { ...(search && { search }), ...(team && { team }) };
   return (
     <section class="now">
       <StaleWarning polled={polled} />
@@ -92,12 +82,12 @@ export function TasksPage({ route }: { route: Route }) {
             onChange={(value) => updateRoute(route, { q: value })}
           />
           <TaskPages
-            key={`failed ${team} ${pattern}`}
+            key={`failed ${team} ${search}`}
             query={{ ...query, failed: true }}
             isShown={isFailing}
           />
           <TaskPages
-            key={`all ${team} ${pattern}`}
+            key={`all ${team} ${search}`}
             query={query}
             nothing={counts && <p class="none">No rules match your search.</p>}
             isShown={(task) => !isFailing(task)}

@@ -1,6 +1,8 @@
 /** Converts between the user form and API permissions. */
 
 import type { User } from "#api/users.ts";
+import { call } from "../api/api.ts";
+import { pluralize } from "../components/format.ts";
 
 /** The general permissions and their labels. */
 export const PARTS = [
@@ -74,4 +76,17 @@ export function formatPermissions({
   });
   const known = words.filter((word) => word !== "");
   return known.length === 0 ? "No permissions" : `Can ${known.join(", ")}`;
+}
+
+/** `held` names the sessions and API tokens that stop working if the account is removed. */
+export async function loadAccounts(signal: AbortSignal) {
+  const [{ accounts }, { tokens }] = await Promise.all([
+    call("GET /accounts", { signal }),
+    call("GET /tokens", { signal }),
+  ]);
+  return accounts.map((account) => {
+    const names = tokens.flatMap((one) => (one["created-by"] === account.name ? one.name : []));
+    const held = `${pluralize(account.sessions, "session")} and ${pluralize(account.tokens, "API token")}`;
+    return { ...account, held: names.length === 0 ? held : `${held} (${names.join(", ")})` };
+  });
 }

@@ -2,6 +2,7 @@
 
 import { useContext, useEffect, useState } from "preact/hooks";
 import type { User } from "#api/users.ts";
+import { formatList } from "#lib/formats/readable.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { CurrentUser } from "../api/user.ts";
@@ -12,7 +13,7 @@ import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { setTitle } from "../components/title.ts";
 import { Windowed } from "../components/windowed.tsx";
-import { formatPermissions } from "./user.ts";
+import { formatPermissions, loadAccounts } from "./user.ts";
 import { UserForm } from "./user-form.tsx";
 
 const EVERY_MS = 10_000;
@@ -20,10 +21,28 @@ const EVERY_MS = 10_000;
 const load = async (signal: AbortSignal): Promise<readonly User[]> =>
   (await call("GET /users", { query: { limit: -1 }, signal })).users as readonly User[];
 
+/** Says for each user what ends with them. */
+async function loadRemovalWarnings(signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
+  const [accounts, { rotas }] = await Promise.all([
+    loadAccounts(signal),
+    call("GET /oncall", { signal }),
+  ]);
+  return new Map(
+    accounts.map(({ held, name, person }) => {
+      const own = rotas.filter(({ people, swaps }) =>
+        [...people, ...swaps.map(({ who }) => who)].some((who) => who === person),
+      );
+      const shifts = ` The person ${person} keeps their shifts in ${formatList(own.map(({ id }) => id))}, and is still paged. Delete the person to change that.`;
+      return [name, `This ends ${held}.${own.length > 0 ? shifts : ""}`];
+    }),
+  );
+}
+
 export function UsersPage() {
   const self = useContext(CurrentUser)?.name ?? "";
   const polled = usePolled("users", load, EVERY_MS);
   const { data: users, refresh } = polled;
+  const { data: warnings } = usePolled("user removals", loadRemovalWarnings, EVERY_MS);
   const [isCreating, setCreating] = useState(false);
   const { errorText, runAction } = useActionRunner(refresh);
   useEffect(() => {
@@ -58,6 +77,9 @@ export function UsersPage() {
           <UserLine
             key={user.name}
             {...{ user, refresh, isSelf: user.name === self }}
+            warning={
+              warnings?.get(user.name) ?? "This ends the sessions and API tokens of the user."
+            }
             onShare={() =>
               runAction(`Could not share ${user.name}`, () =>
                 call("POST /users/share", { body: { names: [user.name] } }),
@@ -81,12 +103,14 @@ export function UsersPage() {
 interface LineProps {
   readonly user: User;
   readonly isSelf: boolean;
+  /** The consequences of removing the user. */
+  readonly warning: string;
   readonly refresh: () => void;
   readonly onRemove: () => void;
   readonly onShare: () => void;
 }
 
-function UserLine({ user, isSelf, refresh, onRemove, onShare }: LineProps) {
+function UserLine({ user, isSelf, warning, refresh, onRemove, onShare }: LineProps) {
   const [isOpen, setOpen] = useState(false);
   return (
     <li>
@@ -111,7 +135,14 @@ function UserLine({ user, isSelf, refresh, onRemove, onShare }: LineProps) {
             onConfirm={onShare}
           />
         )}
-        {!isSelf && <ConfirmButton action="Remove" target={user.name} onConfirm={onRemove} />}
+        {!isSelf && (
+          <ConfirmButton
+            action="Remove"
+            target={user.name}
+            warning={warning}
+            onConfirm={onRemove}
+          />
+        )}
       </span>
       {isOpen && (
         <UserForm

@@ -324,7 +324,7 @@ describe.skipIf(browserMissing() !== undefined)("a big outage", () => {
     await shows(/First: ups1 runs on battery/);
     await press("Silence…");
     await look("8-link");
-    await page.getByRole("button", { name: /^Only these rules, for/ }).click();
+    await page.getByRole("button", { name: /^Silence only these rules, for/ }).click();
     await page.getByRole("button", { name: /Undo/ }).waitFor();
     expect(await mutesAt("ber2")).toEqual(["HostDown ber2"]);
     await api("DELETE", `alerts/silences/${(await activeSilences())[0].id}`);

@@ -161,7 +161,7 @@ describe.skipIf(missing !== undefined)(`the page of an incident ${missing ?? ""}
     const page = await open(click);
     await shows(page, "2 other alerts in this incident");
     await tap(page, "Silence…");
-    await shows(page, "All 3, for 2 h");
+    await shows(page, "Silence all 3, for 2 h");
     await tap(page, "Acknowledge only this alert");
     await shows(page, "You acknowledged 1 of 3 alerts. Ben will still be notified in 15 min.");
     await write("load", ["web1"], 10);

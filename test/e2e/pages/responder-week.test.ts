@@ -263,7 +263,10 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
       const texts = await page
         .locator("main :is(button, a.act, a.primary, a.link):visible")
         .allInnerTexts();
-      for (const text of texts) if (refused.test(text)) offered.push(`${hash}: ${text}`);
+      // A responder may edit a silence.
+      const isAllowed = (text) => user === "anna" && hash === "silences" && /^Edit\s.*=/.test(text);
+      for (const text of texts)
+        if (refused.test(text) && !isAllowed(text)) offered.push(`${hash}: ${text}`);
     }
     expect(offered).toEqual([]);
   });

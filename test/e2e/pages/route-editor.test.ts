@@ -294,6 +294,7 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     await ui.go("routes");
     await ui.press("New receiver");
     await ui.fill("Name", "ops");
+    await ui.fill("Webhook URL", "http://127.0.0.1:1/ops");
     await ui.see("routes replace global receivers");
   });
 

@@ -360,7 +360,8 @@ class Player {
       return { who: message.to, message };
     }
     const page = await site.request(message.link, undefined, { allowed: 404 });
-    const label = kind === "ack" ? "Acknowledge" : "(?:Silence|Every rule of this group,) for";
+    const label =
+      kind === "ack" ? "Acknowledge" : "(?:Silence|Silence every rule of this group,) for";
     const button = new RegExp(`value="([a-z ]+)"[^>]*>(<span>)?${label}`).exec(page)?.[1];
     if (button === undefined) return false;
     const fields = [...page.matchAll(/"hidden" name="(\w+)" value="(\w*)"/g)].map((one) =>

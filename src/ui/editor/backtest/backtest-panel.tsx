@@ -35,7 +35,7 @@ export function BacktestPanel(props: Props) {
   const { report, backtestRequest, error } = backtest;
   const marks = useMarks(report?.start, report?.stop);
   const hasInput = report !== undefined && report.start !== "";
-  const isShown = hasInput && alert !== undefined && outcome !== undefined;
+  const isShown = hasInput && alert !== undefined && outcome !== undefined && error === undefined;
   return (
     <section class="backtest" aria-label="Backtest">
       <div>
@@ -52,7 +52,7 @@ export function BacktestPanel(props: Props) {
           />
         )}
         {isShown && backtest.isEstimate && <ExactProgress backtest={backtest} />}
-        <BacktestDataSelect type={props.type} onChoose={props.onChoose} />
+        <BacktestDataSelect type={props.type} task={task} onChoose={props.onChoose} />
         {report !== undefined && report.alerts.length > 1 && (
           <Dropdown
             label={<span>Alert node</span>}
@@ -74,7 +74,7 @@ export function BacktestPanel(props: Props) {
         {report === undefined && error === undefined && <p class="none">Running backtest…</p>}
         {report !== undefined && <Errors report={report} />}
         {report !== undefined && !hasInput && <NoInput report={report} alert={alert} />}
-        {isShown && error === undefined && (
+        {isShown && (
           <BacktestChart
             report={report}
             alert={alert}
@@ -84,7 +84,7 @@ export function BacktestPanel(props: Props) {
             onMove={({ name }, value) => onWrite(name, value)}
           />
         )}
-        {isShown && error === undefined && !backtest.isEstimate && (
+        {isShown && !backtest.isEstimate && (
           <Findings alert={alert} isExact={props.exact !== undefined} />
         )}
       </div>

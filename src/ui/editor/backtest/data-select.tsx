@@ -18,6 +18,7 @@ const HOURS = [
   [168, "Last 7 days"],
 ] as const;
 const RECORDINGS_MAX = 100;
+const FIELDS = ["type", "status", "date", "task"];
 
 const isHours = (value: string): boolean => HOURS.some(([hours]) => String(hours) === value);
 
@@ -38,10 +39,12 @@ const recorded = ({ id }: ListedRecording): DataChoice => ({
 
 interface Props {
   readonly type: "stream" | "batch";
+  /** Empty for a new task. */
+  readonly task: string;
   readonly onChoose: (choice: DataChoice) => void;
 }
 
-export function BacktestDataSelect({ type, onChoose }: Props) {
+export function BacktestDataSelect({ type, task, onChoose }: Props) {
   const [recordings, setRecordings] = useState<readonly ListedRecording[]>([]);
   const route = useRoute();
   const requested = route.query.get("past") ?? "";
@@ -52,14 +55,16 @@ export function BacktestDataSelect({ type, onChoose }: Props) {
     onChoose(recording === undefined ? lastHours(Number(value)) : recorded(recording));
   };
   useEffect(() => {
-    call("GET /recordings", { query: { limit: RECORDINGS_MAX } }).then(
+    call("GET /recordings", { query: { limit: RECORDINGS_MAX, fields: FIELDS } }).then(
       (response) => {
         const all = response.recordings.filter(
           (one) => one.type === type && one.status === "finished",
         );
         setRecordings(all);
         const exists = all.some(({ id }) => `r ${id}` === requested) || isHours(requested);
-        choose(exists ? requested : all[0] === undefined ? "24" : `r ${all[0].id}`, all);
+        // Another rule's recording has other data. A file that was copied in belongs to no rule.
+        const own = all.find((one) => one.task === task) ?? all.find((one) => !one.task);
+        choose(exists ? requested : own === undefined ? "24" : `r ${own.id}`, all);
       },
       () => choose(isHours(requested) ? requested : "24", []),
     );
