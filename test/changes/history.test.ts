@@ -211,3 +211,24 @@ test("an apply that is killed at any commit has each of its changes once, or non
     expect(services.changeLog.all().map(({ key }) => key)).toEqual(saved);
   }
 });
+
+test.each([
+  ["task", "/tasks/x", (n) => task("x", n).body],
+  ["person", "/people/x", (n) => ({ id: "x", name: `X ${n}`, zone: "UTC" })],
+])(
+  "a team's user deletes a %s only with the tag of its current version",
+  async (kind, path, body) => {
+    const world = await changeWorld();
+    const tags = [];
+    for (const n of [1, 2]) {
+      expect((await world.apply(kind, body(n), { team: "web" })).status).toBe(200);
+      tags.push((await world.call(`GET ${path}`, undefined, { user: "web" })).tag);
+    }
+    const state = { team: "web", definitions: [], delete: [`${kind} x`] };
+    const remove = (tag) =>
+      world.call("POST /definitions/apply", state, { user: "web", "If-Match": tag });
+    expect((await remove(tags[0])).status).toBe(412);
+    expect((await remove(tags[1])).status).toBe(200);
+    expect((await world.call(`GET ${path}`)).status).toBe(404);
+  },
+);

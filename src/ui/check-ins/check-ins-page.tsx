@@ -8,6 +8,7 @@ import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { formatFutureTime, formatRoughDuration, pluralize } from "../components/format.ts";
@@ -29,6 +30,15 @@ const load = async (signal: AbortSignal) =>
 const nameOf = ({ job, instance }: CheckInJob): string =>
   instance === undefined ? job : `${job} on ${instance}`;
 
+/** A job has no entity tag, so only its schedule and labels are compared before the deletion. */
+async function deleteJob(shown: CheckInJob): Promise<void> {
+  const { instance, job } = shown;
+  const read = async () =>
+    (await call("GET /check-ins")).jobs.find((one) => one.job === job && one.instance === instance);
+  await ifAsShown(shown, read, (one) => [one.every, one.schedule, one.zone, one.labels]);
+  await call("DELETE /check-ins/:job", { params: { job }, query: { instance } });
+}
+
 export function CheckInsPage({ route }: { route: Route }) {
   const polled = usePolled("check-ins", load, EVERY_MS);
   const { data, at, refresh } = polled;
@@ -40,12 +50,7 @@ export function CheckInsPage({ route }: { route: Route }) {
   const team = teamIn(route);
   const jobs = data.filter(({ labels }) => team === "" || labels[TEAM_LABEL] === team);
   const remove = (one: CheckInJob) =>
-    runAction(`Could not delete ${nameOf(one)}`, () =>
-      call("DELETE /check-ins/:job", {
-        params: { job: one.job },
-        query: { instance: one.instance },
-      }),
-    );
+    runAction(`Could not delete ${nameOf(one)}`, () => deleteJob(one));
   return (
     <section class="now">
       <StaleWarning polled={polled} />

@@ -2,6 +2,7 @@
 
 import type { ConfigAction } from "#api/config.ts";
 import { call } from "../api/api.ts";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 
 type Options = Readonly<Record<string, unknown>>;
 
@@ -43,17 +44,24 @@ export const isChanged = ({ file, isAdded }: ConfigElement): boolean =>
 export interface Reset {
   readonly params: { readonly section: string; readonly element: string };
   readonly body: ConfigAction;
+  /** The options that the page has shown. */
+  readonly options: Options;
 }
 
-export function resetOf({ section, name, isAdded }: ConfigElement, option: string): Reset {
+export function resetOf({ section, name, isAdded, options }: ConfigElement, option: string): Reset {
   return {
     params: { section, element: name },
     body: isAdded ? { remove: [name] } : { delete: [option] },
+    options,
   };
 }
 
-export const reset = (request: Reset): Promise<unknown> =>
-  call(request.body.remove ? "POST /config/:section" : "POST /config/:section/:element", request);
+export async function reset({ body, options, params }: Reset): Promise<void> {
+  const read = () => call("GET /config/:section/:element", { params });
+  const headers = await ifAsShown({ options }, read, (one) => one.options);
+  const key = body.remove ? "POST /config/:section" : "POST /config/:section/:element";
+  await call(key, { params, body, headers });
+}
 
 /** Formats an option's value. For a secret, shows only whether it is set. */
 export function formatValue(value: unknown, isSecret: boolean): string {

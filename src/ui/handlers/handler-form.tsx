@@ -21,7 +21,7 @@ import { ServiceNotice } from "./service-notice.tsx";
 /** A new on-call handler sends one message for an outage, instead of one per alert. */
 const PAGING_GROUP = { by: "topic", wait: "2s", interval: "1m", max: 1_000 } as const;
 
-const SAVED_KEYS = ["kind", "match", "options", "group", "keep", "after", "repeat"] as const;
+export const SAVED_KEYS = ["kind", "match", "options", "group", "keep", "after", "repeat"] as const;
 
 interface Props {
   /** The initial definition. Its ID is empty for a new handler. */

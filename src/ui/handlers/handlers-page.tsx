@@ -7,6 +7,7 @@ import { shortTopic } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import type { Definition } from "../components/commands.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -24,7 +25,7 @@ import { TeamFilter, teamIn, useTeamOf } from "../teams/team-filter.tsx";
 import { formatEscalation, formatReceiver } from "./draft.ts";
 import { editHandler } from "./edit-handler.ts";
 import { editLink } from "./edit-link.ts";
-import { HandlerForm } from "./handler-form.tsx";
+import { HandlerForm, SAVED_KEYS } from "./handler-form.tsx";
 import { ServiceForm } from "./service-form.tsx";
 
 const EVERY_MS = 5000;
@@ -54,6 +55,16 @@ async function load(signal: AbortSignal): Promise<Loaded> {
     topics: topics.map(({ id }) => id).filter((id) => shortTopic(id) === id),
     unhandled: topics.map(({ id }) => id).filter((id) => !handled.has(id)),
   };
+}
+
+async function remove(shown: Definition): Promise<void> {
+  const params = { topic: shown.topic, id: shown.id };
+  const read = () => call("GET /alerts/topics/:topic/handlers/:id", { params });
+  const view = (one: Omit<Definition, "topic">) => SAVED_KEYS.map((key) => one[key]);
+  const headers = await ifAsShown<Omit<Definition, "topic">>(shown, read, view);
+  await editHandler((query) =>
+    call("DELETE /alerts/topics/:topic/handlers/:id", { params, query, headers }),
+  );
 }
 
 /**
@@ -153,16 +164,7 @@ export function HandlersPage({ route }: { route: Route }) {
             one={one}
             isTested={tested === handlerKey(one.topic, one.handler)}
             defined={defined.get(handlerKey(one.topic, one.handler))}
-            onDelete={() =>
-              runAction(`Could not delete ${one.handler}`, () =>
-                editHandler((query) =>
-                  call("DELETE /alerts/topics/:topic/handlers/:id", {
-                    query,
-                    params: { topic: one.topic, id: one.handler },
-                  }),
-                ),
-              )
-            }
+            onDelete={(shown) => runAction(`Could not delete ${one.handler}`, () => remove(shown))}
           />
         ))}
       </ol>
@@ -212,7 +214,7 @@ interface LineProps {
   readonly defined: Definition | undefined;
   /** Send a test as soon as the row is shown. */
   readonly isTested: boolean;
-  readonly onDelete: () => void;
+  readonly onDelete: (shown: Definition) => void;
 }
 
 function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
@@ -253,7 +255,11 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
             )}
             {defined !== undefined && (
               <Permitted to="api">
-                <ConfirmButton action="Delete" target={handler} onConfirm={onDelete} />
+                <ConfirmButton
+                  action="Delete"
+                  target={handler}
+                  onConfirm={() => onDelete(defined)}
+                />
               </Permitted>
             )}
           </>

@@ -47,7 +47,7 @@ import {
 import { changeRotation, type Joining, JoiningFields, withUser } from "./joining.tsx";
 import { NotificationTimeline } from "./notification-timeline.tsx";
 import { OwnMethods } from "./own-methods.tsx";
-import { Removal } from "./removal.tsx";
+import { ifPersonAsShown, Removal } from "./removal.tsx";
 import { TimeOff } from "./time-off.tsx";
 import { UpcomingShifts } from "./upcoming-shifts.tsx";
 import { useTests } from "./use-tests.ts";
@@ -222,13 +222,13 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
                 Delete<span class="unseen"> {escapeHidden(draft.name)}</span>
               </button>
             )}
-            {!canEditAll && id !== "" && (
+            {!canEditAll && base !== undefined && (
               <ConfirmButton
                 action="Delete"
                 target={draft.name}
                 onConfirm={() =>
                   runAction(`Could not delete ${draft.name}`, async () => {
-                    await store.remove(id);
+                    await store.remove(id, await ifPersonAsShown(base));
                     location.hash = "#oncall";
                   })
                 }

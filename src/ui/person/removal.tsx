@@ -1,10 +1,12 @@
 /** Lists what ends when a colleague leaves, and ends all of it after one confirmation. */
 
 import { useState } from "preact/hooks";
+import type { Preconditions } from "#api/client.ts";
 import type { Person } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { usePermits, useUserName } from "../api/user.ts";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { Loading } from "../components/loading.tsx";
@@ -18,7 +20,7 @@ const EVERY_MS = 10_000;
 
 interface Step {
   readonly text: string;
-  readonly run?: () => Promise<unknown>;
+  readonly run?: (ofPerson: Preconditions) => Promise<unknown>;
 }
 
 interface Plan {
@@ -67,7 +69,7 @@ async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Pro
     },
     {
       text: "Their contact methods, calendar links and the links in their notifications.",
-      run: () => call("DELETE /people/:id", { params: { id } }),
+      run: (headers) => call("DELETE /people/:id", { params: { id }, headers }),
     },
   ];
   return {
@@ -89,7 +91,13 @@ async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Pro
   };
 }
 
-export function Removal({ person: { id, name }, close }: { person: Person; close: () => void }) {
+export function ifPersonAsShown(person: Person): Promise<Preconditions> {
+  const read = () => call("GET /people/:id", { params: { id: person.id } });
+  return ifAsShown(person, read, ({ name, ways, zone }) => [name, ways, zone]);
+}
+
+export function Removal({ person, close }: { person: Person; close: () => void }) {
+  const { id, name } = person;
   const [permits, userName] = [usePermits(), useUserName()];
   // Administrators who leave the rotas keep their own sign-in.
   const endsSignIn = permits("admin") && userName !== id;
@@ -105,7 +113,8 @@ export function Removal({ person: { id, name }, close }: { person: Person; close
     runAction(`Could not delete ${name}`, async () => {
       setBusy(true);
       try {
-        for (const { run } of plan.steps) await run?.();
+        const headers = await ifPersonAsShown(person);
+        for (const { run } of plan.steps) await run?.(headers);
       } catch (error) {
         refresh();
         throw error;

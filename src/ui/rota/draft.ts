@@ -32,6 +32,8 @@ export interface Draft {
   readonly holidays: string;
   /** The off-hours rota, or an empty string. */
   readonly rest: string;
+  /** The handle of a Slack user group, or an empty string. */
+  readonly slackGroup: string;
 }
 
 export const WORK_HOURS = "mon-fri 08:00-18:00";
@@ -46,7 +48,9 @@ export function draftOf(known: Rota | undefined, handoff = WEEKLY): Draft {
   const { id = "", zone = browserZone(), people = [], turn = formatHandoff(shifts) } = known ?? {};
   const { start = "", from = "", until = "", hours = "", rest = "" } = known ?? {};
   const holidays = known?.holidays?.join(", ") ?? "";
-  return { id, zone, people, turn, ...shifts, start, from, until, hours, holidays, rest };
+  const coverage = { from, until, hours, holidays, rest };
+  const slackGroup = known?.["slack-group"] ?? "";
+  return { id, zone, people, turn, ...shifts, start, ...coverage, slackGroup };
 }
 
 export function edited(draft: Draft, changes: Partial<Draft>): Draft {
@@ -84,7 +88,7 @@ export function definitionOf(draft: Draft, known?: Rota): Rota {
     holidays: holidays.length === 0 ? undefined : holidays,
     rest: hours + from + until + holidays.join() === "" || rest === "" ? undefined : rest,
     announce: known?.announce,
-    "slack-group": known?.["slack-group"],
+    "slack-group": draft.slackGroup.trim() || undefined,
   });
 }
 

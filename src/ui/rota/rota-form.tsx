@@ -19,8 +19,8 @@ interface Props {
   readonly validationError: ValidationError | undefined;
 }
 
-export function RotaFields(props: Props) {
-  const { draft, change, rotas, validationError } = props;
+export function RotaFields(props: Props & { readonly canEditAll: boolean }) {
+  const { canEditAll, draft, change, rotas, validationError } = props;
   const others = rotas.filter(({ id }) => id !== draft.id);
   return (
     <div class="rota-fields">
@@ -99,6 +99,20 @@ export function RotaFields(props: Props) {
           of={["hours", "from", "until", "holidays", "rest"]}
         />
       </div>
+      {/* A team cannot choose a user group, because a group can grant access to channels. */}
+      {(canEditAll || draft.slackGroup !== "") && (
+        <div>
+          <InputField
+            label="Slack user group"
+            class="rota-date"
+            placeholder="oncall-db"
+            title="Kapacitor keeps this group equal to who is on call. Optional."
+            disabled={!canEditAll}
+            value={draft.slackGroup}
+            onChange={(slackGroup) => change({ slackGroup })}
+          />
+        </div>
+      )}
     </div>
   );
 }

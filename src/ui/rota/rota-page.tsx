@@ -6,6 +6,7 @@ import { call } from "../api/api.ts";
 import { clearResponseCache, usePolled } from "../api/polled.ts";
 import { useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { InputField } from "../components/form.tsx";
@@ -79,7 +80,7 @@ function spanNow(): { readonly from: number; readonly until: number } {
 }
 
 /** The definition of a rota, without what the server derives from it. */
-const plain = (rota: Schedule): Rota => definitionOf(draftOf(rota), rota);
+const plain = (rota: Rota): Rota => definitionOf(draftOf(rota), rota);
 
 async function loadRota(rota: string): Promise<Schedule | undefined> {
   return readRotas(await call("GET /oncall", { query: { rota } }))[0];
@@ -175,13 +176,13 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
                 Send test notifications
               </button>
             )}
-            {id !== "" && (
+            {base !== undefined && (
               <ConfirmButton
                 action="Delete"
                 target={id}
                 onConfirm={() =>
                   runAction(`Could not delete ${id}`, async () => {
-                    await store.remove(id);
+                    await store.remove(id, await ifAsShown(base, () => store.read(id), plain));
                     // The cached schedule still has the rota.
                     clearResponseCache();
                     location.hash = "#oncall";
@@ -217,7 +218,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
         />
       )}
       <fieldset class="whole" disabled={!canEdit}>
-        <RotaFields {...{ draft, change, people, rotas, validationError }} />
+        <RotaFields {...{ draft, change, people, rotas, validationError, canEditAll }} />
       </fieldset>
       {turns !== undefined && (
         <RotaPreview

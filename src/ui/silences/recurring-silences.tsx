@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import type { RecurringSilence } from "#api/silences.ts";
 import { call } from "../api/api.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Name } from "../components/name.tsx";
@@ -14,6 +15,13 @@ import { MatcherList } from "./matcher-list.tsx";
 interface Props {
   readonly plans: readonly RecurringSilence[];
   readonly refresh: () => void;
+}
+
+async function remove(plan: RecurringSilence): Promise<void> {
+  const params = { id: plan.id };
+  const read = () => call("GET /silences/plans/:id", { params });
+  const headers = await ifAsShown(plan, read, (one) => [one.matchers, one.zone, one.hours]);
+  await call("DELETE /silences/plans/:id", { params, headers });
 }
 
 export function RecurringSilences({ plans, refresh }: Props) {
@@ -30,11 +38,7 @@ export function RecurringSilences({ plans, refresh }: Props) {
           <RecurringSilenceRow
             key={plan.id}
             {...{ plan, refresh }}
-            onDelete={() =>
-              runAction(`Could not delete ${plan.id}`, () =>
-                call("DELETE /silences/plans/:id", { params: { id: plan.id } }),
-              )
-            }
+            onDelete={() => runAction(`Could not delete ${plan.id}`, () => remove(plan))}
           />
         ))}
       </ol>

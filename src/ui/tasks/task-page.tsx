@@ -6,7 +6,7 @@ import { nodeLabel } from "#api/node-label.ts";
 import type { RuleStatus } from "#api/rule-status.ts";
 import type { Task } from "#api/tasks.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { type ApiError, call, nullIfMissing } from "../api/api.ts";
+import { type ApiError, call, ifUnchanged, nullIfMissing } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
@@ -145,19 +145,20 @@ function Head({ task, all, rule, refresh }: HeadProps) {
   const { icon, statusText } = clusterStateOf(task, all, rule);
   const isEnabled = task.status === "enabled";
   const canEditAll = useCanEdit();
+  const headers = ifUnchanged(task);
   const toggle = (): void => {
     const status = isEnabled ? "disabled" : "enabled";
     void runAction(`Could not ${isEnabled ? "disable" : "enable"} ${task.id}`, () =>
       task.team && !canEditAll
-        ? setStatusForTeam(task.team, task.id, status)
-        : call("PATCH /tasks/:id", { params: { id: task.id }, body: { status } }),
+        ? setStatusForTeam(task.team, task.id, status, headers)
+        : call("PATCH /tasks/:id", { params: { id: task.id }, body: { status }, headers }),
     );
   };
   const remove = (): void =>
     void runAction(`Could not delete ${task.id}`, async () => {
       await (task.team && !canEditAll
-        ? deleteForTeam(task.team, "task", task.id)
-        : call("DELETE /tasks/:id", { params: { id: task.id } }));
+        ? deleteForTeam(task.team, "task", task.id, headers)
+        : call("DELETE /tasks/:id", { params: { id: task.id }, headers }));
       location.hash = "#tasks";
     });
   const reset = (): void =>

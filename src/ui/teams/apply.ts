@@ -33,8 +33,13 @@ export function saveForTeam(
   );
 }
 
-export function deleteForTeam(team: string, kind: string, id: string): Promise<void> {
-  return apply({ team, definitions: [], delete: [`${kind} ${id}`] });
+export function deleteForTeam(
+  team: string,
+  kind: string,
+  id: string,
+  headers: Preconditions,
+): Promise<void> {
+  return apply({ team, definitions: [], delete: [`${kind} ${id}`] }, headers);
 }
 
 /** Creates a task, or changes the version that was last `modified` at this time. */
@@ -65,7 +70,8 @@ export async function setStatusForTeam(
   team: string,
   id: string,
   status: Task["status"],
+  headers: Preconditions,
 ): Promise<void> {
   const task = await call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" } });
-  await saveForTeam(team, "task", { ...task, status }, ifUnchanged(task));
+  await saveForTeam(team, "task", { ...task, status }, headers);
 }

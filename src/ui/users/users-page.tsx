@@ -6,6 +6,7 @@ import { formatList } from "#lib/formats/readable.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { CurrentUser } from "../api/user.ts";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
@@ -36,6 +37,13 @@ async function loadRemovalWarnings(signal: AbortSignal): Promise<ReadonlyMap<str
       return [name, `This ends ${held}.${own.length > 0 ? shifts : ""}`];
     }),
   );
+}
+
+async function remove(user: User): Promise<void> {
+  const params = { name: user.name };
+  const read = () => call("GET /users/:name", { params });
+  const headers = await ifAsShown(user, read, ({ permissions, type }) => [permissions, type]);
+  await call("DELETE /users/:name", { params, headers });
 }
 
 export function UsersPage() {
@@ -85,11 +93,7 @@ export function UsersPage() {
                 call("POST /users/share", { body: { names: [user.name] } }),
               )
             }
-            onRemove={() =>
-              runAction(`Could not remove ${user.name}`, () =>
-                call("DELETE /users/:name", { params: { name: user.name } }),
-              )
-            }
+            onRemove={() => runAction(`Could not remove ${user.name}`, () => remove(user))}
           />
         )}
       </Windowed>

@@ -115,4 +115,136 @@ describe.skipIf(missing !== undefined)(`changes ${missing ?? ""}`, () => {
     await page.getByText("this ID already exists").waitFor();
     expect(await api("GET /silences/plans/backups")).toEqual(plan);
   });
+
+  const hook = { kind: "post", options: { url: "http://a.test/?token=hunter" } };
+  const rota = { zone: "UTC", people: ["eva"], turn: "daily 09:00", announce: hook };
+  const plan = { matchers: [{ name: "topic", value: "b" }], zone: "UTC", author: "eva" };
+  const task = (limit) => ({ script: `dbrp "t"."a" ${TASK.replace("90", limit)}` });
+  const edits = (path, ...bodies) => bodies.map((body) => [`PUT ${path}`, body]);
+  const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
+
+  test.each([
+    {
+      button: "Disable stale",
+      hash: "task?id=stale",
+      path: "/tasks/stale",
+      versions: [
+        ["POST /tasks", { id: "stale", status: "enabled", ...task(1) }],
+        ["PATCH /tasks/stale", task(2)],
+      ],
+    },
+    {
+      button: "Delete old",
+      hash: "task?id=old",
+      path: "/tasks/old",
+      versions: [
+        ["POST /tasks", { id: "old", ...task(1) }],
+        ["PATCH /tasks/old", task(2)],
+      ],
+    },
+    {
+      button: "Delete stale",
+      hash: "rota?id=stale",
+      path: "/rotas/stale",
+      versions: edits("/rotas/stale", rota, { ...rota, hours: "mon-fri 08:00-18:00" }),
+    },
+    {
+      button: "Delete Ben",
+      hash: "person?id=ben",
+      path: "/people/ben",
+      versions: edits(
+        "/people/ben",
+        { name: "Ben", zone: "UTC" },
+        { name: "Ben", zone: "UTC", ways: [hook] },
+      ),
+    },
+    {
+      button: "Delete stale",
+      hash: "silences",
+      path: "/silences/plans/stale",
+      versions: edits(
+        "/silences/plans/stale",
+        { ...plan, hours: "sun 02:00-03:00" },
+        { ...plan, hours: "sun 02:00-04:00" },
+      ),
+    },
+    {
+      button: "Delete stale",
+      hash: "handlers",
+      row: "stale",
+      path: `${HANDLERS}/stale`,
+      versions: [
+        [`POST ${HANDLERS}`, { id: "stale", ...hook }],
+        [`PUT ${HANDLERS}/stale`, { id: "stale", ...hook, repeat: "5m" }],
+      ],
+    },
+    {
+      button: "Reset smtp host",
+      hash: "config",
+      path: "/config/smtp/",
+      versions: ["a.test", "b.test"].map((host) => ["POST /config/smtp/", { set: { host } }]),
+    },
+    {
+      button: "Remove slack stale",
+      hash: "config",
+      path: "/config/slack/stale",
+      versions: [
+        ["POST /config/slack", { add: { workspace: "stale", url: "http://a.test/secret" } }],
+        ["POST /config/slack/stale", { set: { channel: "#ops" } }],
+      ],
+    },
+  ])(
+    "the button on $hash acts on $path only in the version that the page has shown",
+    async ({ button, hash, path, row, versions: [first, second] }) => {
+      await api("PUT /people/eva", { zone: "UTC" });
+      await api(...first);
+      const page = await open(hash);
+      const ask = async () => {
+        if (row) await click(page, `Details of ${row}`);
+        await click(page, button);
+      };
+      const confirm = () => page.getByRole("button", { name: /^Yes, / }).click();
+      await ask();
+      await page.getByRole("button", { name: /^Yes, / }).waitFor();
+      // A poll would show the new version, so requests wait until the button has been pressed.
+      const pressed = Promise.withResolvers();
+      await page.route("**/kapacitor/**", (route) => pressed.promise.then(() => route.fallback()));
+      await api(...second);
+      const last = async () => (await api("GET /changes?limit=1")).changes[0];
+      const edit = await last();
+      await confirm();
+      pressed.resolve();
+      await page.getByText(/someone else has changed it/).waitFor();
+      expect(await last()).toEqual(edit);
+
+      await page.reload();
+      await ask();
+      const sent = page.waitForResponse(
+        (one) => one.request().method() !== "GET" && !/preview/.test(one.url()),
+      );
+      const { tag } = await fetch(`${world.daemon.url}/kapacitor/v1${path}`).then(
+        ({ headers }) => ({ tag: headers.get("ETag") }),
+      );
+      await confirm();
+      expect((await sent).request().headers()["if-match"]).toBe(tag);
+      expect((await sent).ok()).toBe(true);
+      expect(await last()).toMatchObject({ name: edit.name, via: "ui" });
+      await page.close();
+    },
+  );
+
+  test("a rota's form sets and removes its Slack user group", async () => {
+    await api("PUT /people/eva", { zone: "UTC" });
+    await api("PUT /rotas/db", rota);
+    const page = await open("rota?id=db");
+    for (const group of ["oncall-db", undefined]) {
+      await page.getByLabel("Slack user group").fill(group ?? "");
+      await click(page, "Save");
+      await page.getByText("Saved.").waitFor();
+      expect((await api("GET /rotas/db"))["slack-group"]).toBe(group);
+    }
+    await page.getByLabel("Slack user group").fill("on call");
+    await page.getByText(/is not the handle of a user group/).waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+  });
 });

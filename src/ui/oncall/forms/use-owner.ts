@@ -21,7 +21,7 @@ export function useOwner<T extends Person | Rota>(direct: Store<T>, id: string |
       const saved = (await direct.list()).find((one) => one.id === wanted.id) ?? wanted;
       return direct.completeApply?.(wanted, saved) ?? saved;
     },
-    remove: (name) => deleteForTeam(team, kind, name),
+    remove: (name, headers) => deleteForTeam(team, kind, name, headers),
   };
   const isDirect = team === "" || (canEditAll && id !== undefined);
   return {

@@ -13,14 +13,14 @@ export interface Store<T> {
   list(): Promise<readonly T[]>;
   read(id: string): Promise<T>;
   save(body: T, headers?: Preconditions): Promise<T>;
-  remove(id: string): Promise<unknown>;
+  remove(id: string, headers: Preconditions): Promise<unknown>;
   /** Makes the changes that `apply` leaves out, because a file must not make them. */
   completeApply?(wanted: T, saved: T): Promise<T>;
 }
 
 export const PEOPLE: Store<Person> = {
   kind: "person",
-  remove: (id) => call("DELETE /people/:id", { params: { id } }),
+  remove: (id, headers) => call("DELETE /people/:id", { params: { id }, headers }),
   completeApply: async ({ away, id, ways }, saved) => {
     const body = { away, ...(saved.ways.length !== ways.length && { methods: ways }) };
     return saved.away.length > away.length || body.methods
@@ -34,7 +34,7 @@ export const PEOPLE: Store<Person> = {
 
 export const ROTAS: Store<Rota> = {
   kind: "rota",
-  remove: (id) => call("DELETE /rotas/:id", { params: { id } }),
+  remove: (id, headers) => call("DELETE /rotas/:id", { params: { id }, headers }),
   list: async () => (await call("GET /rotas")).rotas,
   read: (id) => call("GET /rotas/:id", { params: { id } }),
   save: (body, headers) => call("PUT /rotas/:id", { params: { id: body.id }, body, headers }),
