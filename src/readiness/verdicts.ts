@@ -11,6 +11,7 @@ import type { Reach } from "#delivery/ports.ts";
 import { DAY } from "#lib/duration.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { missedRoute, pages } from "#routes/missed-route.ts";
+import type { PropertyCall } from "#tick/environment.ts";
 import type { Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
 import type { Sample } from "./samples.ts";
@@ -101,9 +102,7 @@ export class Verdicts {
     const { handlerCalls, tags, task, topic } = sample;
     const key = JSON.stringify([
       this.#paths.keyOfRoutes(taken),
-      // Two scripts can call the same service with different addresses.
-      handlerCalls.map(({ name }) => name),
-      handlerCalls.length > 0 && task,
+      handlerCalls.map(keyOfCall),
       routes.topics.routes(topic, event),
       handlers.list(topic).length > 0 && [
         topic,
@@ -151,6 +150,15 @@ export class Verdicts {
       isIntended: this.#reach.isMutedOnPurpose(event) || !this.#reach.isSummarized(event),
     };
   }
+}
+
+/** Two scripts can call the same service with different addresses. */
+function keyOfCall({ args, calls, name }: PropertyCall): unknown {
+  return [
+    name,
+    args.map((arg) => (arg.kind === "string" ? arg.value : arg.kind)),
+    calls.map(keyOfCall),
+  ];
 }
 
 function unnotified(topic: string, taken: readonly Route[]): Outcome {

@@ -395,6 +395,19 @@ test("a tick needs one path that can send within five minutes", async () => {
   expect(await withEmil([push("emil phone"), push("emil", { after: "5m" })])).toBe("");
 });
 
+test("of two scripts that call the same service, only the one with an invalid address loses its tick", async () => {
+  const topics = { "good-inline": "ops", "typo-inline": "on call" };
+  for (const [id, topic] of Object.entries(topics))
+    await saveRule(id, ".groupBy('host')", { topic: `.ntfy().topic('${topic}')` });
+  await write(hosts(1, START + 3));
+  const own = (await readiness()).rules.filter(({ name }) => name in topics);
+  expect(own.map(({ name, wakes }) => `${name} ${wakes}`)).toEqual([
+    "typo-inline no",
+    "good-inline yes",
+  ]);
+  for (const id of Object.keys(topics)) await api("DELETE", `tasks/${id}`);
+});
+
 test("a receiver loses its tick when an attempt fails, until a test succeeds", async () => {
   const receiver = "service_configs: [{kind: ntfy, options: {topic: flaky}}]";
   const findings = async () => (await notesUnder(receiver))[0].join();
