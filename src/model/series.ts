@@ -42,9 +42,11 @@ export class Series {
   id = 0;
   /** The engine's record of the host that sends the series, once a point has arrived. */
   host: unknown = undefined;
-  /** The newest timestamp, and the newest one that has arrived after a newer one. See `recordTime`. */
   newestMs = Number.NEGATIVE_INFINITY;
+  /** The newest timestamp that has arrived after a newer one, or that may have, like the first. */
   lateMs = Number.NEGATIVE_INFINITY;
+  /** When a node first saw an old point since the newest one, in monotonic ms. */
+  oldSinceMs: number | undefined = undefined;
   /** The time between two points. It stays 0 for a sender that reports at irregular times. */
   intervalMs = 0;
   #stepMs = 0;
@@ -75,6 +77,8 @@ export class Series {
       return;
     }
     if (stepMs < 1.25 * this.#stepMs && this.#stepMs < 1.25 * stepMs) this.intervalMs = stepMs;
+    if (stepMs === Number.POSITIVE_INFINITY) this.lateMs = ms;
+    this.oldSinceMs = undefined;
     this.#stepMs = stepMs;
     this.newestMs = ms;
   }

@@ -8,13 +8,13 @@
 
 import { type Level, OK } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
-import { OLD_POINT_HOLD_MS, ORDERED_SERIES_MAX } from "../limits.ts";
+import { ORDERED_SERIES_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import { detached } from "../points/series-lines.ts";
 import { timeOf } from "../replication/input-log.ts";
 import { seriesIdOf } from "../replication/series-tallies.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
-import { isBeyond } from "../time/timeline.ts";
+import { holdMsOf, isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import type { Reading } from "./data-levels.ts";
 import { ancestorsOf } from "./stateful-ancestors.ts";
@@ -22,6 +22,8 @@ import type { WarmUp } from "./warm-up.ts";
 
 interface SeriesOrder {
   newestMs: number;
+  /** The longest interval since the alert fired. The series itself forgets it at a restart. */
+  intervalMs: number;
   /** When the first old point since the newest one arrived, in monotonic ms. */
   oldSinceMs: number | undefined;
 }
@@ -72,8 +74,8 @@ export class OldPoints {
 
   /** Call it for each result. Keeps the level while a window above the node contains old points. */
   followWindow(known: AlertGroup): void {
-    if (known.evaluated !== OK && this.#context.closingWindow.hasOldPoints)
-      this.#warmUp?.beginAfterOldPoint(known);
+    const { oldAgeMs } = this.#context.closingWindow;
+    if (known.evaluated !== OK && oldAgeMs > 0) this.#warmUp?.beginAfterOldPoint(known, oldAgeMs);
   }
 
   /** Records a reading. Returns true if this class holds it, or has released it already. */
@@ -86,10 +88,15 @@ export class OldPoints {
     const { order } = known;
     order.held = undefined;
     this.followWindow(known);
-    const oldSinceMs = this.#recordOrder(order, reading.point);
-    if (oldSinceMs === undefined) return false;
-    const holdMs = Math.max(OLD_POINT_HOLD_MS, 2 * reading.point.series.intervalMs);
-    if (this.#context.services.clock.monoMs() - oldSinceMs >= holdMs) {
+    const { closingWindow, services } = this.#context;
+    // A selector can give a window's result the time of any of its points.
+    const ms = (this.#followsWindow ? closingWindow.pointMs : undefined) ?? timeOf(reading.point);
+    const newer = this.#recordOrder(order, reading.point, ms);
+    if (newer === undefined) return false;
+    newer.oldSinceMs ??= services.clock.monoMs();
+    const ageMs = newer.newestMs - ms;
+    const holdMs = holdMsOf(newer.intervalMs, ageMs);
+    if (services.clock.monoMs() - newer.oldSinceMs >= holdMs) {
       this.#trust(known, order, reading);
       return true;
     }
@@ -97,27 +104,25 @@ export class OldPoints {
     const point = detached(this.#context.whole(reading.point));
     this.#hold(known, order, { ...reading, point }, holdMs);
     // The nodes above have counted the point, and may have restarted a duration.
-    this.#warmUp?.beginAfterOldPoint(known);
+    this.#warmUp?.beginAfterOldPoint(known, ageMs);
     return true;
   }
 
-  /** Returns `oldSinceMs` of the point's series, if the point is old. */
-  #recordOrder({ series: all }: PointOrder, point: Point): number | undefined {
-    const { closingWindow, services } = this.#context;
-    // A selector can give a window's result the time of any of its points.
-    const ms = (this.#followsWindow ? closingWindow.pointMs : undefined) ?? timeOf(point);
+  /** Returns the order of the point's series, if the point is old. */
+  #recordOrder(order: PointOrder, { series, timeMs }: Point, ms: number): SeriesOrder | undefined {
     // The fork does not see the series that nodes create.
-    if (point.series.home === undefined) point.series.recordTime(point.timeMs);
-    const id = seriesIdOf(point.series);
-    const own = all.get(id);
-    if (own !== undefined && ms < own.newestMs) {
-      own.oldSinceMs ??= services.clock.monoMs();
-      return own.oldSinceMs;
-    }
+    if (series.home === undefined) series.recordTime(timeMs);
+    const id = seriesIdOf(series);
+    const { intervalMs } = series;
+    const own = order.series.get(id);
+    if (own !== undefined && ms < own.newestMs) return own;
     if (own !== undefined) own.oldSinceMs = undefined;
-    if (isBeyond(ms, services.clock.now().ms)) return undefined;
-    if (own !== undefined) own.newestMs = ms;
-    else if (all.size < ORDERED_SERIES_MAX) all.set(id, { newestMs: ms, oldSinceMs: undefined });
+    if (isBeyond(ms, this.#context.services.clock.now().ms)) return undefined;
+    if (own !== undefined) {
+      own.newestMs = ms;
+      own.intervalMs = Math.max(own.intervalMs, intervalMs);
+    } else if (order.series.size < ORDERED_SERIES_MAX)
+      order.series.set(id, { newestMs: ms, intervalMs, oldSinceMs: undefined });
     return undefined;
   }
 
@@ -169,8 +174,10 @@ export class OldPoints {
     const rows: string[][] = [];
     for (const { evaluated, group, order } of groups) {
       if (order === undefined || evaluated === OK) continue;
-      const times = [...order.series].map(([id, { newestMs, oldSinceMs }]) =>
-        oldSinceMs === undefined ? [id, newestMs] : [id, newestMs, Math.round(nowMs - oldSinceMs)],
+      const times = [...order.series].map(([id, { newestMs, intervalMs, oldSinceMs }]) =>
+        [id, newestMs, intervalMs].concat(
+          oldSinceMs === undefined ? [] : Math.round(nowMs - oldSinceMs),
+        ),
       );
       const row = [String(out.group(group)), JSON.stringify(times)];
       if (order.held !== undefined) {
@@ -189,9 +196,10 @@ export class OldPoints {
     const order = new PointOrder();
     known.order = order;
     const nowMs = this.#context.services.clock.monoMs();
-    for (const [id, newestMs, waitedMs] of JSON.parse(times) as [number, number, number?][]) {
+    const saved: [number, number, number, number?][] = JSON.parse(times);
+    for (const [id, newestMs, intervalMs, waitedMs] of saved) {
       const oldSinceMs = waitedMs === undefined ? undefined : nowMs - waitedMs;
-      order.series.set(id, { newestMs, oldSinceMs });
+      order.series.set(id, { newestMs, intervalMs, oldSinceMs });
     }
     if (point === undefined) return;
     const reading = {

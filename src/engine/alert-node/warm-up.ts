@@ -6,9 +6,10 @@
 
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import type { Point } from "#model/point.ts";
 import type { Span } from "#tick/node-traits.ts";
-import { OLD_POINT_HOLD_MS, WINDOW_DOUBT_MS_MAX } from "../limits.ts";
+import { BACKFILL_DOUBT_MS_MAX, OLD_POINT_HOLD_MS, WINDOW_DOUBT_MS_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { Period } from "../status/inexact-results.ts";
@@ -98,12 +99,14 @@ export class WarmUp {
 
   /**
    * Keeps the alert's level until an old point has left the nodes above. Further old points extend
-   * that only for a minute, or a sender that keeps repeating its points would never recover.
+   * that only for a minute, because a sender may keep repeating its recent points. Those of a backfill
+   * extend it for an hour.
    */
-  beginAfterOldPoint(known: AlertGroup): void {
+  beginAfterOldPoint(known: AlertGroup, ageMs: number): void {
     const nowMs = this.#context.services.clock.monoMs();
     const oldSinceMs = this.#groups.get(known)?.oldSinceMs ?? nowMs;
-    if (nowMs - oldSinceMs >= OLD_POINT_HOLD_MS) return;
+    const limitMs = ageMs > OVERDUE_AGE_MAX_MS ? BACKFILL_DOUBT_MS_MAX : OLD_POINT_HOLD_MS;
+    if (nowMs - oldSinceMs >= limitMs) return;
     const refill = this.#ancestors.afterOldPoint();
     if (refill !== undefined) this.#begin(known, refill).oldSinceMs = oldSinceMs;
   }

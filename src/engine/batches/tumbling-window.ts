@@ -39,7 +39,7 @@ class Span extends FoldedBatch {
   /** Points in the window. */
   size = 0;
   latestMs: number;
-  hasOldPoints = false;
+  oldAgeMs = 0;
 
   constructor(name: string, next: Time, latestMs: number) {
     super();
@@ -85,8 +85,10 @@ export class TumblingWindow extends ForwardingNode {
     if (span === undefined) span = this.#open(group, point.series.name, timeMs, timeNs);
     else if (isDue(span, timeMs, timeNs)) this.#close(group, span, timeMs, timeNs);
     else if (span.size === 0 && this.#isTooOld(span, timeMs, timeNs)) return;
-    if (isOldPoint(point, this.#services))
-      span.hasOldPoints ||= this.#isTooOld(span, timeMs, timeNs);
+    if (isOldPoint(point, this.#services)) {
+      const startMs = addDuration(span.nextMs, span.nextNs, this.#minusEvery).ms;
+      span.oldAgeMs = Math.max(span.oldAgeMs, startMs - timeMs);
+    }
     this.#add(span, point);
   }
 

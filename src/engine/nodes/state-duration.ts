@@ -63,24 +63,30 @@ export const stateDuration = defineNode<Options>({
         predicate,
         as,
         type: "float",
-        fresh: () => ({ since: false, ms: 0, ns: 0, ...newTimeline() }),
+        fresh: () => ({ since: false, beganLate: false, ms: 0, ns: 0, ...newTimeline() }),
         save: ({ since, ms, ns }) => [since ? 1 : 0, ms, ns],
         load: ([since = 0, ms = 0, ns = 0]) => ({
           since: since === 1,
+          beganLate: false,
           ms,
           ns,
           latestMs: ms,
           jump: undefined,
         }),
         track(state, inState, { series, timeMs, timeNs }) {
+          const { latestMs } = state;
           const isSetBack = stepTo(state, timeMs, series, context.services) === "set back";
-          if (isSetBack && isBeyond(state.ms, timeMs)) state.since = false;
+          // The duration so far is true if the clock was right before it was set back.
+          if (isSetBack && series.oldSinceMs !== undefined && !state.beganLate)
+            state.ms -= latestMs - timeMs;
+          else if (isSetBack && isBeyond(state.ms, timeMs)) state.since = false;
           if (!inState) {
             state.since = false;
             return -1;
           }
           if (!state.since) {
             state.since = true;
+            state.beganLate = isBeyond(state.latestMs, timeMs);
             state.ms = timeMs;
             state.ns = timeNs;
           }

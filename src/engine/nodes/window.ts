@@ -133,7 +133,7 @@ class Span extends PointRing {
   nextMs: number;
   nextNs: number;
   latestMs: number;
-  hasOldPoints = false;
+  oldAgeMs = 0;
 
   constructor(name: string, next: Time, latestMs: number, formats: RowFormats | undefined) {
     super(formats);
@@ -188,8 +188,10 @@ class TimeWindow extends ForwardingNode {
     let span = this.#spans.at(group, timeMs, point.series);
     if (span === undefined) span = this.#open(group, point.series.name, timeMs, timeNs);
     this.#held.add(1);
-    if (isOldPoint(point, this.#services))
-      span.hasOldPoints ||= timeMs < addDuration(span.nextMs, span.nextNs, this.#minusPeriod).ms;
+    if (isOldPoint(point, this.#services)) {
+      const startMs = addDuration(span.nextMs, span.nextNs, this.#minusPeriod).ms;
+      span.oldAgeMs = Math.max(span.oldAgeMs, startMs - timeMs);
+    }
     if (this.#options.every === 0) {
       span.push(point);
       this.#advance(group, span, timeMs, timeNs);
@@ -294,7 +296,7 @@ interface Counted {
   readonly points: PointRing;
   total: number;
   nextEmit: number;
-  hasOldPoints: boolean;
+  oldAgeMs: number;
 }
 
 class CountWindow extends ForwardingNode {
@@ -329,7 +331,7 @@ class CountWindow extends ForwardingNode {
           points,
           total: savedNumber(total),
           nextEmit: savedNumber(nextEmit),
-          hasOldPoints: false,
+          oldAgeMs: 0,
         };
       },
     });
@@ -340,7 +342,7 @@ class CountWindow extends ForwardingNode {
     const counted = this.#counted.get(group) ?? this.#open(group, point.series.name);
     const { points } = counted;
     if (points.size > 0 && isOldPoint(point, this.#services))
-      counted.hasOldPoints ||= point.timeMs < points.msAt(0);
+      counted.oldAgeMs = Math.max(counted.oldAgeMs, points.msAt(0) - point.timeMs);
     points.push(point);
     if (points.size > periodCount) points.dropFirst();
     else this.#held.add(1);
@@ -374,7 +376,7 @@ class CountWindow extends ForwardingNode {
     const { periodCount, everyCount, fillPeriod } = this.#options;
     const nextEmit = fillPeriod ? periodCount : everyCount;
     const points = new PointRing(this.#formats);
-    return this.#counted.set(group, { name, points, total: 0, nextEmit, hasOldPoints: false });
+    return this.#counted.set(group, { name, points, total: 0, nextEmit, oldAgeMs: 0 });
   }
 }
 

@@ -4,12 +4,14 @@
  * A step forward is always accepted, because it may be a gap in the data. It is only remembered as
  * a jump. A later step back is normally a late point or a backfill. It undoes the jump if the
  * server's clock supports the earlier time, or if a single timestamp was far from its neighbours.
+ * If a series sends nothing but old points for a while, its sender's clock was set back.
  */
 
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import {
   CLOCK_TOLERANCE_MS,
+  OLD_POINT_HOLD_MS,
   OUTLIER_MS_MIN,
   SECOND_CLOCK_PATIENCE_MS,
   STRAY_POINT_PATIENCE_MS,
@@ -56,7 +58,7 @@ export function stepTo(
   services: TimeServices,
 ): Step {
   const { latestMs, jump } = line;
-  if (ms < latestMs - CLOCK_TOLERANCE_MS) return stepBack(line, ms, series, nowOf(services));
+  if (ms < latestMs - CLOCK_TOLERANCE_MS) return stepBack(line, ms, series, services);
   if (ms > latestMs) line.latestMs = ms;
   if (ms > latestMs + CLOCK_TOLERANCE_MS) {
     line.jump = jumpOf(jump, { latestMs, ms, series }, nowOf(services));
@@ -82,9 +84,17 @@ export function leavesPresent(latestMs: number, ms: number, services: TimeServic
   return isFuture(ms, nowMs) && !isFuture(latestMs, nowMs);
 }
 
-/** True if a newer point of the series has arrived before this one, and was not from the future. */
+/** True if a newer point of the series may have arrived before this one, and was not from the future. */
 export function isOldPoint({ series, timeMs }: Point, services: TimeServices): boolean {
   return timeMs <= series.lateMs && !isFuture(series.newestMs, nowOf(services));
+}
+
+/**
+ * Returns how long a series must lack newer points before one that is `ageMs` older than the newest
+ * counts. A point within the last interval shows that the sender does not keep that interval.
+ */
+export function holdMsOf(intervalMs: number, ageMs: number): number {
+  return Math.max(OLD_POINT_HOLD_MS, ageMs < intervalMs / 2 ? 0 : 2 * intervalMs);
 }
 
 /** NaN fails every comparison, so the data alone decides in replays and tests of rules. */
@@ -107,10 +117,16 @@ function jumpOf(
   return { fromMs, toMs: ms, series: id, isRepeated: previous?.series === id, behindMs: undefined };
 }
 
-function stepBack(line: Timeline, ms: number, series: Series | undefined, nowMs: number): Step {
+function stepBack(
+  line: Timeline,
+  ms: number,
+  series: Series | undefined,
+  services: TimeServices,
+): Step {
   const { latestMs, jump } = line;
-  if (!isWrong(line, ms, nowMs)) return "steady";
-  if (jump !== undefined) {
+  if (series !== undefined && isClockSetBack(latestMs, ms, series, services)) line.jump = undefined;
+  else if (!isWrong(line, ms, nowOf(services))) return "steady";
+  else if (jump !== undefined) {
     jump.behindMs = Math.min(jump.behindMs ?? ms, ms);
     if (ms - jump.behindMs < patienceMs(jump, latestMs, series)) return "steady";
     // The jump stays, so that it is recognized if its series is ahead again.
@@ -118,6 +134,19 @@ function stepBack(line: Timeline, ms: number, series: Series | undefined, nowMs:
   }
   line.latestMs = ms;
   return "set back";
+}
+
+/** A series that has always been behind the others says nothing about their time. */
+function isClockSetBack(
+  latestMs: number,
+  ms: number,
+  series: Series,
+  { clock, isOffline }: TimeServices,
+): boolean {
+  const { intervalMs, newestMs } = series;
+  if (isOffline || isBeyond(latestMs, newestMs) || isFuture(newestMs, clock.now().ms)) return false;
+  series.oldSinceMs ??= clock.monoMs();
+  return clock.monoMs() - series.oldSinceMs >= holdMsOf(intervalMs, newestMs - ms);
 }
 
 function isWrong({ latestMs, jump }: Timeline, ms: number, nowMs: number): boolean {

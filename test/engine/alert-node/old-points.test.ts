@@ -76,6 +76,23 @@ describe.each([
   test.each([
     ["a backfill", (sender) => sender.backfill(40)],
     ["a delayed copy of a write", (sender) => sender.write(40, [NOW_S])],
+    [
+      "a backfill that lasts five minutes",
+      async (sender) => {
+        for (let i = 0; i < 30; i++) {
+          const times = Array.from({ length: 30 }, (_, n) => NOW_S - DAY + 30 * i + n);
+          await sender.write(40, times);
+          await sender.report(97, 1);
+        }
+      },
+    ],
+    [
+      "a delayed copy that is the first write after a restart",
+      async (sender) => {
+        await sender.restart();
+        await sender.write(40, [NOW_S]);
+      },
+    ],
   ])("%s resolves nothing, and the real recovery follows", async (_, disturb) => {
     const sender = new Sender(script);
     await sender.report(40, 4);
@@ -84,6 +101,27 @@ describe.each([
     await sender.report(97, 15);
     expect(sender.levels).toBe("CRITICAL");
     await sender.report(40, 7);
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test.each([300, 3_600])(
+    "a host whose clock is set back by %d s fires and recovers",
+    async (s) => {
+      const sender = new Sender(script);
+      await sender.report(40, 8);
+      await sender.report(97, 14, { offsetS: -s });
+      expect(sender.levels).toBe("CRITICAL");
+      await sender.report(40, 14, { offsetS: -s });
+      expect(sender.levels).toBe("CRITICAL OK");
+    },
+  );
+
+  test("an alert keeps firing while its host's clock is set back, and then recovers", async () => {
+    const sender = new Sender(script);
+    await sender.report(97, 14);
+    await sender.report(97, 20, { offsetS: -3_600 });
+    expect(sender.levels).toBe("CRITICAL");
+    await sender.report(40, 14, { offsetS: -3_600 });
     expect(sender.levels).toBe("CRITICAL OK");
   });
 });
@@ -121,10 +159,14 @@ test("an old point does not restart the wait of a pending alert", async () => {
   expect(sender.levels).toBe("CRITICAL");
 });
 
-test("a sender with a long interval gets two intervals for its next point", async () => {
+test.each([
+  ["", () => {}],
+  [" after a restart", (sender) => sender.restart()],
+])("a sender with a long interval gets two intervals for its next point%s", async (_, between) => {
   const sender = new Sender();
   await sender.report(40, 3, { everyS: 300 });
   await sender.write(97, [sender.nowS]);
+  await between(sender);
   await sender.backfill(40);
   await sender.wait(599);
   expect(sender.levels).toBe("CRITICAL");
@@ -184,6 +226,34 @@ describe("a correct sender", () => {
       expect(sender.levels).toBe("CRITICAL OK CRITICAL OK");
     },
   );
+
+  test("whose changes happen to be regular recovers a minute after a small clock step", async () => {
+    const sender = new Sender();
+    await sender.report(40, 3, { everyS: 7 * DAY });
+    await sender.report(97, 1, { everyS: 20 });
+    await sender.report(40, 1, { everyS: 61, offsetS: -120 });
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("does not reach a duration early because its clock was set back", async () => {
+    const nodes = `|stateDuration(lambda: "v" > 90)`;
+    const sender = new Sender(alert(nodes, `.crit(lambda: "state_duration" >= 300)`));
+    await sender.report(40, 3);
+    await sender.report(97, 30, { offsetS: -3_600 });
+    expect(sender.levels).toBe("");
+    await sender.report(97, 1, { offsetS: -3_600 });
+    expect(sender.levels).toBe("CRITICAL");
+  });
+
+  test("with a slow clock does not restart a window that a slower sender shares", async () => {
+    const nodes = "|window().period(600s).every(300s)|count('v').as('v')";
+    const sender = new Sender(alert(nodes, `.crit(lambda: "v" < 25)`, ""));
+    for (let i = 0; i < 150; i++) {
+      if (i % 30 === 0) await sender.write(0, [sender.nowS], "host=b");
+      await sender.report(0, 1, { offsetS: -120 });
+    }
+    expect(sender.levels).toBe("");
+  });
 
   test("that reports only changes recovers although the server restarts meanwhile", async () => {
     const sender = new Sender();
