@@ -19,10 +19,11 @@ const SCRIPTS = [...BOUNDED_SCRIPTS, ...UNBOUNDED_SCRIPTS];
 test("the scripts of the property tests use every node that processes a stream", () => {
   const unused = [...NODE_SPECS.keys()].filter((name) => !SCRIPTS.join().includes(`|${name}(`));
   const sources = ["batch", "noop", "query", "queryFlux", "queryProm", "querySQL", "stream"];
+  const takesBatch = ["recordProm"];
   const withoutOutput = ["influxDBOut", "kapacitorLoopback"];
   // These share their code with `k8sAutoscale`.
   const scalers = ["ec2Autoscale", "swarmAutoscale"];
-  expect(unused.sort()).toEqual([...sources, ...withoutOutput, ...scalers].sort());
+  expect(unused.sort()).toEqual([...sources, ...takesBatch, ...withoutOutput, ...scalers].sort());
 });
 
 describe.each(seeds(1, 30))(

@@ -22,7 +22,7 @@ import type { WarmUp } from "./warm-up.ts";
 
 interface SeriesOrder {
   newestMs: number;
-  /** The longest interval since the alert fired. The series itself forgets it at a restart. */
+  /** The longest interval of a written series, which itself forgets it at a restart. Otherwise 0. */
   intervalMs: number;
   /** When the first old point since the newest one arrived, in monotonic ms. */
   oldSinceMs: number | undefined;
@@ -95,7 +95,7 @@ export class OldPoints {
     if (newer === undefined) return false;
     newer.oldSinceMs ??= services.clock.monoMs();
     const ageMs = newer.newestMs - ms;
-    const holdMs = holdMsOf(newer.intervalMs, ageMs);
+    const holdMs = holdMsOf(newer.intervalMs || reading.point.series.intervalMs, ageMs);
     if (services.clock.monoMs() - newer.oldSinceMs >= holdMs) {
       this.#trust(known, order, reading);
       return true;
@@ -113,7 +113,7 @@ export class OldPoints {
     // The fork does not see the series that nodes create.
     if (series.home === undefined) series.recordTime(timeMs);
     const id = seriesIdOf(series);
-    const { intervalMs } = series;
+    const intervalMs = series.home === undefined ? 0 : series.intervalMs;
     const own = order.series.get(id);
     if (own !== undefined && ms < own.newestMs) return own;
     if (own !== undefined) own.oldSinceMs = undefined;
