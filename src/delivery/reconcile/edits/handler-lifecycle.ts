@@ -7,6 +7,7 @@ import { type ContactKey, encodeContactKey } from "#alert/handlers/contact-key.t
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { OK } from "#alert/level.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { hash52 } from "#lib/hash.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../../context.ts";
@@ -279,7 +280,12 @@ export class HandlerLifecycle {
 /** True if only the ID differs. A fallback has the definition of its rota, but is another handler. */
 function isAlike(handler: ActiveHandler | undefined, spec: HandlerSpec): boolean {
   const own = handler?.escalation?.onCall ? undefined : handler?.identity.spec;
-  return (
-    own?.kind === spec.kind && encodeJson({ ...own, id: "" }) === encodeJson({ ...spec, id: "" })
-  );
+  return own?.kind === spec.kind && hashOf(own) === hashOf(spec) && textOf(own) === textOf(spec);
 }
+
+const textOf = (spec: HandlerSpec): string => encodeJson({ ...spec, id: "" });
+
+/** Each deleted handler is compared with all others of its topic, and routes can have thousands. */
+const hashes = new WeakMap<HandlerSpec, number>();
+const hashOf = (spec: HandlerSpec): number => hashes.getOrInsertComputed(spec, computeHash);
+const computeHash = (spec: HandlerSpec): number => hash52(textOf(spec));
