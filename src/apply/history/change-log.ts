@@ -48,7 +48,6 @@ interface Index {
   /** Oldest first, as are the lists below. */
   readonly all: Entry[];
   readonly byDefinition: Map<string, Entry[]>;
-  readonly packIds: Map<string, string>;
 }
 
 export class ChangeLog {
@@ -74,9 +73,18 @@ export class ChangeLog {
           Bun.deepEquals(known, entries.slice(0, known.length)) &&
           Number(added[0]?.seq) > (this.#index.all.at(-1)?.seq ?? 0);
         if (!isAppended) this.#index = undefined;
-        else for (const entry of added) add(this.#index, entry, now?.id ?? "");
+        else for (const entry of added) add(this.#index, entry);
       }
     });
+  }
+
+  /** Decodes the entries in the background, so that the first use does not block for that. */
+  async preload(): Promise<void> {
+    const slice = new TimeSlice(this.#deps.clock);
+    for (const pack of this.#deps.table.list()) {
+      this.#entriesIn(pack);
+      if (slice.isDue) await slice.yieldIfDue();
+    }
   }
 
   /** Oldest first. */
@@ -90,8 +98,9 @@ export class ChangeLog {
   }
 
   find(id: string): Stored | undefined {
-    const pack = this.#deps.table.get(this.#indexed().packIds.get(id) ?? "");
-    return this.#storedIn(pack).find(([entry]) => entry.id === id);
+    const isWanted = (entry: Entry): boolean => entry.id === id;
+    const pack = this.#deps.table.list().find((one) => this.#entriesIn(one).some(isWanted));
+    return this.#storedIn(pack).find(([entry]) => isWanted(entry));
   }
 
   /**
@@ -214,12 +223,12 @@ export class ChangeLog {
 
   #indexed(): Index {
     if (this.#index !== undefined) return this.#index;
-    const index: Index = { all: [], byDefinition: new Map(), packIds: new Map() };
+    const index: Index = { all: [], byDefinition: new Map() };
     const entries = this.#deps.table
       .list()
-      .flatMap((pack) => this.#entriesIn(pack).map((entry) => ({ entry, pack })))
-      .sort(({ entry: a }, { entry: b }) => a.seq - b.seq || (a.id < b.id ? -1 : 1));
-    for (const { entry, pack } of entries) add(index, entry, pack.id);
+      .flatMap((pack) => this.#entriesIn(pack))
+      .sort((a, b) => a.seq - b.seq || (a.id < b.id ? -1 : 1));
+    for (const entry of entries) add(index, entry);
     this.#index = index;
     return index;
   }
@@ -239,10 +248,7 @@ export class ChangeLog {
 
 const lengthOf = ({ contents, entries }: Pack): number => contents.length + entries.length;
 
-function add({ all, byDefinition, packIds }: Index, entry: Entry, pack: string): void {
+function add({ all, byDefinition }: Index, entry: Entry): void {
   all.push(entry);
-  packIds.set(entry.id, pack);
-  const known = byDefinition.get(idOf(entry));
-  if (known === undefined) byDefinition.set(idOf(entry), [entry]);
-  else known.push(entry);
+  byDefinition.getOrInsert(idOf(entry), []).push(entry);
 }
