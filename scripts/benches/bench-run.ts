@@ -12,6 +12,7 @@ import { parseArgs } from "node:util";
 import { BINARY } from "../lab/lab.ts";
 import { installServers } from "../lib/servers.ts";
 import { AGED_BENCHES } from "./aged/bench-aged.ts";
+import { COMPANY_BENCHES } from "./bench-company.ts";
 import { DATABASE_BENCHES } from "./bench-databases.ts";
 import {
   type Figures,
@@ -62,6 +63,7 @@ const USUAL_BENCHES: readonly Measurement[] = [
   MEMBER_MEMORY_BENCH,
   ...OVERLOAD_BENCHES,
   ...PAGE_BENCHES,
+  ...COMPANY_BENCHES,
 ];
 
 const SUITES = {
