@@ -103,7 +103,7 @@ export class WriteBuffer {
     let rows = this.stored(kind, { prefix, limit });
     for (let last = rows.at(-1); last !== undefined; last = rows.at(-1)) {
       yield rows.filter(([key]) => !changed.has(key));
-      rows = this.stored(kind, { prefix, limit, after: last[0] });
+      rows = rows.length < limit ? [] : this.stored(kind, { prefix, limit, after: last[0] });
     }
     yield buffered.flatMap((key) => {
       const value = this.get(kind, key);

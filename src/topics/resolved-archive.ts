@@ -7,9 +7,10 @@ import { Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/events/event.ts";
 import { RECOVERED_AT_ONCE } from "#alert/limits.ts";
 import {
+  encodeTopicEvent,
   type TopicEvent,
+  TopicEventSchema,
   topicEventKey,
-  topicEvents,
   topicPrefix,
 } from "#alert/tables/topic-events.ts";
 import type { Archive, StateSummary } from "#alert/topics/topic-store.ts";
@@ -17,11 +18,11 @@ import type { Clock } from "#lib/clock.ts";
 import { decimal, tuple } from "#lib/decoder.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { isStorableKey } from "#storage/encode.ts";
-import { jsonCodec, put, remove, type TableCodec } from "#storage/store.ts";
+import { jsonCodec, put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
 import { hashOfState, raisedMsOf } from "./topic-checksums.ts";
 
-const resolvedAlerts: TableCodec<TopicEvent> = { ...topicEvents, name: "resolved_alerts" };
+const resolvedAlerts = jsonCodec<TopicEvent>("resolved_alerts", TopicEventSchema, encodeTopicEvent);
 
 /** Lists the same alerts by age. See `indexKey`. */
 const resolvedIndex = jsonCodec<Omit<StateSummary, "id">>(

@@ -2,7 +2,6 @@
 
 import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import { RECOVERED_AT_ONCE } from "#alert/limits.ts";
 import { topicEventKey, topicEvents } from "#alert/tables/topic-events.ts";
 import type { LoadedState, TopicStore } from "#alert/topics/topic-store.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -23,7 +22,8 @@ export class StoredTopics implements TopicStore {
 
   *load(): Iterable<LoadedState> {
     const nowMs = this.#clock.now().ms;
-    for (const page of this.#buffer.pages(topicEvents, "", RECOVERED_AT_ONCE)) {
+    // Each read of an appended table replays all of it.
+    for (const page of this.#buffer.pages(topicEvents, "", Number.POSITIVE_INFINITY)) {
       for (const [, { topic, state, resolvedAtMs = Number.POSITIVE_INFINITY }] of page) {
         // The time is missing in imported rows, and wrong if the clock was set back.
         if (state.level === OK && resolvedAtMs > nowMs) this.put(topic, state, true);

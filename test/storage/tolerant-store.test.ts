@@ -91,6 +91,7 @@ test.each([
     expect(store.unreadable.unaccepted([])).toEqual([`${table}/2`]);
     expect(store.table(unreadableRows).get(`${table}/2`)?.text).toContain("no pack");
     expect([store.hasLost(kind), store.hasLost(plain)]).toEqual([true, false]);
+    expect(store.hasLost(kind, "b")).toBe(true);
     store.unreadable.accept(Date.now() + 1);
     await store.commit([put(kind, "f", 5), remove(kind, "a")]);
   }
@@ -103,6 +104,16 @@ test("the rows of a pack return if its list of deletions is unreadable", async (
   await using store = (await damaged("INSERT INTO packed_gone VALUES (2, '[')"))();
   expect(keysOf(store, packed)).toBe("abcde");
   expect(store.unreadable.unaccepted([])).toEqual(["packed_gone/2"]);
+});
+
+test("a large part of the history is stored compressed, and is set aside if it is cut off", async () => {
+  const text = '["e","é😀"]\n'.repeat(1_000);
+  const stored = alertHistory.encode(text);
+  expect(stored.length).toBeLessThan(text.length / 10);
+  const rows = `('part 1', '${stored}'), ('part 2', '${stored.slice(0, -8)}')`;
+  await using store = (await damaged(`INSERT INTO alert_history VALUES ${rows}`))();
+  expect(store.table(alertHistory).entries()).toEqual([["part 1", text]]);
+  expect(store.unreadable.unaccepted([])).toEqual(["alert_history/part 2"]);
 });
 
 test("a part of the history is set aside only if none of its lines can be read", async () => {

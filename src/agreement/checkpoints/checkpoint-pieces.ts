@@ -8,12 +8,8 @@ import type { Checkpoint } from "#engine/kafka/ports.ts";
 import type { Segment } from "#engine/snapshots/segment.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import type { Random } from "#lib/random.ts";
-import {
-  compress,
-  decodeSegment,
-  decompress,
-  encodeSegment,
-} from "#tasks/snapshots/segment-text.ts";
+import { compress, decompress } from "#storage/compressed-text.ts";
+import { decodeSegment, encodeSegment } from "#tasks/snapshots/segment-text.ts";
 import { CHECKPOINT_PIECE_GROUPS } from "../limits.ts";
 
 /** The first piece. `lists` has the IDs of the pieces with tasks. */

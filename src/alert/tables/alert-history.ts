@@ -6,19 +6,24 @@
  */
 
 import { Integer, jsonReader, listOf } from "#lib/decoder.ts";
+import { compress, decompress, isCompressed } from "#storage/compressed-text.ts";
 import { StorageError, type TableCodec } from "#storage/store.ts";
 import type { HistoryHead } from "../history/ports.ts";
 
 export const alertHistory: TableCodec<string> = {
   name: "alert_history",
-  encode: (text) => text,
-  decode(text, key = "") {
+  encode: (text) => (text.length < COMPRESSED_LENGTH_MIN ? text : compress(text)),
+  decode(stored, key = "") {
+    const text = isCompressed(stored) ? decompress(stored).toString() : stored;
     if (key.startsWith(HEADS)) decodeHead(key, text);
     // A reader skips single lines that are damaged.
     else if (text !== "" && !LINE.test(text)) throw new Error("expected lines of history");
     return text;
   },
 };
+
+/** Headers and single lines would not shrink. */
+const COMPRESSED_LENGTH_MIN = 1_024;
 
 const LINE = /^\["/m;
 

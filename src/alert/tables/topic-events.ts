@@ -1,6 +1,5 @@
 /**
- * The table of event states, with one row per topic and event ID, so that an update writes only one
- * row.
+ * The table of event states, with one row per topic and event ID. It is read only at startup.
  *
  * The key is the JSON-quoted topic, a NUL and the ID, which is unambiguous for any names.
  */
@@ -9,7 +8,7 @@ import { Type } from "@sinclair/typebox";
 import { convert, decimal, Marker, nanoTime, Text } from "#lib/decoder.ts";
 import { fromBigInt } from "#lib/int64.ts";
 import { nanosText } from "#lib/time.ts";
-import { jsonCodec } from "#storage/store.ts";
+import { jsonCodec, type TableCodec } from "#storage/store.ts";
 import { EscalatingSchema } from "../escalation/escalating.ts";
 import { PageSteps } from "../escalation/page-steps.ts";
 import type { EventState } from "../events/event.ts";
@@ -94,11 +93,10 @@ export function encodeTopicEvent({ topic, state, resolvedAtMs }: TopicEvent) {
   };
 }
 
-export const topicEvents = jsonCodec<TopicEvent>(
-  "topic_events",
-  TopicEventSchema,
-  encodeTopicEvent,
-);
+export const topicEvents: TableCodec<TopicEvent> = {
+  ...jsonCodec<TopicEvent>("topic_events", TopicEventSchema, encodeTopicEvent),
+  layout: "appended",
+};
 
 /** Rows of one topic share this prefix. */
 export function topicPrefix(topic: string): string {

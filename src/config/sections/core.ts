@@ -91,7 +91,7 @@ export const alert = defineSection({
     }),
     "history-max-size": text("64m", {
       numbers: true,
-      doc: "Maximum disk space for alert history. Give bytes, or a number with the suffix k, m or g. Old alerts that paged nobody are deleted first.",
+      doc: "Maximum size of the alert history before compression. Give bytes, or a number with the suffix k, m or g. Old alerts that paged nobody are deleted first.",
     }),
     charts: flag(true, {
       doc: "Add a chart of the last hour to the notifications of services that accept images.",

@@ -636,7 +636,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     } else if (state?.task === this.#task && this.isDisposable) {
       // Points that were written again after the snapshot may have raised an older event.
       if (state.level !== (known.publishedLevel ?? known.level)) known.publishedLevel = state.level;
-    } else if (state === undefined && known.level !== OK && this.#events.isStateLost(alertId)) {
+    } else if ((state?.level ?? OK) !== known.level && this.#events.isStateLost(alertId)) {
+      // The loss of a pack can also bring back an earlier state.
       known.resend();
     }
     // A flapping group raises no events, so its alert keeps the level stored in the topics.

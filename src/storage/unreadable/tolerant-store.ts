@@ -8,6 +8,7 @@
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import { LAYOUTS } from "../layouts/registry.ts";
 import {
   type AnyTableCodec,
   type RangeOptions,
@@ -45,7 +46,9 @@ export class TolerantStore implements Store {
     };
   }
 
-  hasLost({ name }: AnyTableCodec, key?: string): boolean {
+  hasLost({ layout, name }: AnyTableCodec, key?: string): boolean {
+    // The keys of a damaged pack are unknown.
+    if (layout !== undefined && this.unreadable.hasLost(LAYOUTS[layout].packs(name))) return true;
     return this.unreadable.hasLost(name, key);
   }
 

@@ -1,15 +1,12 @@
 /** The compressed form in which segments and large snapshots are stored and sent. */
 
 import type { SegmentData } from "#engine/snapshots/segment.ts";
+import { compress, decompress } from "#storage/compressed-text.ts";
 
 /** The number of the snapshot format that has segments and compression. */
 export const SEGMENTED_FORMAT = 2;
 
 const LENGTH_BYTES = 4;
-
-export function compress(data: Uint8Array | string): string {
-  return Bun.zstdCompressSync(data, { level: 1 }).toString("base64");
-}
 
 /** Like `compress`. The event loop runs while another thread compresses each piece. */
 export async function compressPieces(pieces: Iterable<string>): Promise<string> {
@@ -21,10 +18,6 @@ export async function compressPieces(pieces: Iterable<string>): Promise<string> 
   };
   const [chunks] = await Promise.all([stream.toArray(), write()]);
   return Buffer.concat(chunks).toString("base64");
-}
-
-export function decompress(text: string): Buffer {
-  return Bun.zstdDecompressSync(Buffer.from(text, "base64"));
 }
 
 /** The length of the JSON part, that part, and the cells. All supported CPUs are little-endian. */

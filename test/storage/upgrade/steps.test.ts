@@ -2,7 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { FIRST_ROUND } from "#alert/escalation/round.ts";
+import { stateOf } from "#alert/events/event.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
+import { topicEvents } from "#alert/tables/topic-events.ts";
 import { unpack } from "#apply/history/entry.ts";
 import { keyOf, routeFilesId } from "#apply/history/export-base.ts";
 import { sharedRecords } from "#cluster/replication/tables.ts";
@@ -34,13 +36,13 @@ const textsOf = (name) => (store) => store.table({ name, decode: String }).entri
 
 test("a WITHOUT ROWID table becomes an ordinary one with the same rows", async () => {
   const path = newPath();
-  const create = `${tableOf("topic_events")} WITHOUT ROWID`;
-  writeOutdated(path, { topic_events: { b: "2", a: "1" } }, create);
+  const create = `${tableOf("marks")} WITHOUT ROWID`;
+  writeOutdated(path, { marks: { b: "2", a: "1" } }, create);
   const rowids = [];
-  const run = ({ database }) => rowids.push(database.query("SELECT rowid FROM topic_events").all());
+  const run = ({ database }) => rowids.push(database.query("SELECT rowid FROM marks").all());
   await upgraded(path, [...STEPS, { version: Infinity, run }]).close();
   expect(rowids[0]).toHaveLength(2);
-  expect(contentsOf(path).tables.topic_events.flat()).toEqual(["a", "1", "b", "2"]);
+  expect(contentsOf(path).tables.marks.flat()).toEqual(["a", "1", "b", "2"]);
 });
 
 test("single rows join the packs of their table, and a damaged pack is still reported", async () => {
@@ -56,6 +58,18 @@ test("single rows join the packs of their table, and a damaged pack is still rep
     `INSERT INTO pending_alerts_packs VALUES (1, '${encodePack(["b"], ["2"])}'), (2, 'damaged')`,
   );
   expect(found).toEqual([["a", "é😀", "b", "2", "c", "3"], ["2"]]);
+});
+
+test("the states of alerts move into packs, also those with fractional times", async () => {
+  const state = { ...stateOf(FIRING), time: { ms: 1799031642123, ns: 789_000 } };
+  const text = topicEvents.encode({ topic: "t", state });
+  const rows = { a: text, b: text.replace('"1799031642123789000"', '"1799031642123.4563789000"') };
+  const read = (store) => store.table(topicEvents).entries();
+  const found = await upgrade({ topic_events: rows }, read);
+  expect(found.map(([key, row]) => [key, row.state.time])).toEqual([
+    ["a", state.time],
+    ["b", state.time],
+  ]);
 });
 
 const COMMENT = 'since [1799031645123.5], says "1799031645123.5000000"';

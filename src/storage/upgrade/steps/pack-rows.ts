@@ -6,6 +6,7 @@ import type { StoredTable } from "../stored-rows.ts";
 const TABLES: readonly StoredTable[] = [
   { name: "pending_alerts", layout: "packed" },
   { name: "notification_log", layout: "appended" },
+  { name: "topic_events", layout: "appended" },
 ];
 
 export const packRows: UpgradeStep = {
