@@ -9,6 +9,10 @@ const SENT_TO_PERSON = /^"send","(?!global:|former:)[^":]+:[^"]+","sent"/;
 /** One silence can cover thousands of alerts that nobody has looked at. */
 const SILENCED = /^"[^"]*","(un)?silenced"/;
 
+/** Rules out most lines without reading their head. */
+const mayInvolvePerson = (line: string): boolean =>
+  line.startsWith('["d"') ? line.includes('"sent"') : !line.startsWith('["e"');
+
 function involvesPerson({ kind, rest }: LineHead): boolean {
   if (kind === "a") return !SILENCED.test(rest);
   return kind === "h" || (kind === "d" && SENT_TO_PERSON.test(rest));
@@ -21,7 +25,7 @@ export type LineScan = (visit: (line: string) => void) => Promise<void>;
 export async function findPagedFirings(scan: LineScan): Promise<(line: string) => boolean> {
   const alerts = new Map<string, { pages: Set<number>; recoveries: number[] }>();
   await scan((line) => {
-    const head = line.startsWith('["e"') ? undefined : headOfLine(line);
+    const head = mayInvolvePerson(line) ? headOfLine(line) : undefined;
     if (head === undefined || !involvesPerson(head)) return;
     const known = alerts.get(head.alert) ?? { pages: new Set(), recoveries: [] };
     known.pages.add(head.timeMs);
