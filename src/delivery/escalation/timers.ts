@@ -19,6 +19,7 @@ import type { DeliveryContext } from "../context.ts";
 import { AT_ONCE, type LogRecord, withTimes } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
 import { isPaused } from "./ongoing.ts";
+import { lastSentOf } from "./round.ts";
 
 /**
  * Starts a record's timer. `receivedMs` is when the handler got the event. A handler's `after`
@@ -42,10 +43,11 @@ export function startEscalation(
   // Old data must not count as an alert that returns, because that would skip `after`.
   if ((isRewritten || event.caughtUpFor) && sent?.level === OK)
     record.sent = { ...sent, page: undefined };
+  const last = lastSentOf(context, record);
   record.escalation = {
     sinceMs: receivedMs - passedMs,
     // The receiver's notification is from an earlier incident, or from before the relapse.
-    isRestarted: record.sentLevel !== OK && isLater(began, sent?.time ?? began),
+    isRestarted: last !== undefined && last.level !== OK && isLater(began, last.time),
     queued: undefined,
     isSuspended: false,
   };

@@ -52,6 +52,11 @@ test.each([
     "anna@0 anna1@460",
   ],
   [
+    "an event that recurs after a correction gives the first person time",
+    "source=event group=false: 0 crit, 430 snooze, 750 correct, 752 crit",
+    "anna@0 ben@180 chris@360 anna1@750 ben@930 chris@1110",
+  ],
+  [
     "a rename does not repeat a recovery that is being sent",
     ": 0 crit, 100 ok, 105 rename",
     "anna@0",
