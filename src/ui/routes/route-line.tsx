@@ -1,5 +1,6 @@
 /** The route tree, with the result of a test and the actions on each route. */
 
+import { useRef } from "preact/hooks";
 import type { AlertRoute, AlertRoutes } from "#api/alert-routes.ts";
 import type { RouteFile } from "#api/route-editor.ts";
 import { rotaTimers } from "#api/route-timers.ts";
@@ -33,16 +34,24 @@ export function RouteTree({ found, editor }: { found: AlertRoutes; editor: Edito
   // A row keeps its key, and so its open form, when somebody else adds a route above it.
   const ids = routeIds(file);
   const idOf = (one: AlertRoute): string | undefined => ids.get(String(written.get(one)?.path));
+  const rows = shown.map((one, i) => ({
+    key: idOf(one) ?? i,
+    at: `route ${idOf(one)}`,
+    one,
+    depth: one.depth - top,
+    route: written.get(one),
+  }));
+  // If somebody else changes or deletes a route, its row stays for as long as its form is open.
+  const before = useRef(rows);
+  const index = before.current.findIndex(({ at }) => editor.formAt(at));
+  const edited = before.current[index];
+  if (edited !== undefined && !rows.some(({ at }) => at === edited.at))
+    rows.splice(index, 0, { ...edited, route: undefined });
+  before.current = rows;
   return (
     <ol class="lines route-tree" aria-label="Routes">
-      {shown.map((one, i) => (
-        <RouteLine
-          key={idOf(one) ?? i}
-          at={`route ${idOf(one)}`}
-          {...{ one, editor }}
-          depth={one.depth - top}
-          route={written.get(one)}
-        />
+      {rows.map(({ key, ...row }) => (
+        <RouteLine key={key} {...row} editor={editor} />
       ))}
     </ol>
   );
