@@ -1,12 +1,12 @@
 /** Advertises a member's partition and its tags as a pseudo-role. */
 
-import type { MemberView, Partition } from "./ports.ts";
+import type { ClusterPartition, MemberView } from "./ports.ts";
 
 const PARTITION_ROLE_PREFIX = "partition=";
 
 export function withPartitionRole(
   roles: readonly string[],
-  partition: Partition | undefined,
+  partition: ClusterPartition | undefined,
 ): readonly string[] {
   if (partition === undefined) return roles;
   return [...roles, PARTITION_ROLE_PREFIX + [partition.name, ...partition.tags].join()];

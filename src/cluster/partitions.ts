@@ -1,13 +1,13 @@
 /** What follows from the partitions of the data that members declare. */
 
-import type { ClusterView, Partition } from "./ports.ts";
+import type { ClusterPartition, ClusterView } from "./ports.ts";
 
 /** The tags by which senders choose their partition. Empty if no member declares a partition. */
 export function partitionTags({ members }: ClusterView): readonly string[] {
   return [...new Set(members.flatMap(({ partition }) => partition?.tags ?? []))].sort();
 }
 
-export function ownPartition({ localId, members }: ClusterView): Partition | undefined {
+export function ownPartition({ localId, members }: ClusterView): ClusterPartition | undefined {
   return members.find(({ id }) => id === localId)?.partition;
 }
 

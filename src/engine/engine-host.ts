@@ -16,7 +16,7 @@ import { SenderBacklogs } from "./backlogs/sender-backlogs.ts";
 import type { QueryProblem } from "./batches/query-report.ts";
 import type { Evictions } from "./groups/idle-groups.ts";
 import type { SourceError } from "./io-ports.ts";
-import { PartitionHost } from "./kafka/partition-host.ts";
+import { KafkaHost } from "./kafka/kafka-host.ts";
 import { OVERLOAD_WAIT_MS } from "./limits.ts";
 import { Admission } from "./overload/admission.ts";
 import { OverloadRecord } from "./overload/overload-record.ts";
@@ -25,8 +25,8 @@ import type {
   EngineServices,
   HostServices,
   IngressCount,
+  KafkaEngine,
   NodeErrors,
-  PartitionedEngine,
   SentChunk,
   StartOutcome,
   TaskCost,
@@ -72,12 +72,12 @@ export interface EngineOptions extends TaskMasterOptions, WriteQueueLimits {
 
 const CLOSED: StartOutcome = { kind: "refused", error: "the server is shutting down" };
 
-export class InProcessEngine implements EngineHost, PartitionedEngine {
+export class InProcessEngine implements EngineHost, KafkaEngine {
   readonly rules: StatusReader;
   readonly deadmen = new Deadmen();
   readonly admission: Admission;
   readonly overload: OverloadRecord;
-  readonly partitions: PartitionHost;
+  readonly kafka: KafkaHost;
   readonly #services: EngineServices;
   readonly #skips: SkippedWork;
   readonly #master: TaskMaster;
@@ -129,7 +129,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     );
     this.#table = table;
     const shared = { services: this.#services, table };
-    this.partitions = new PartitionHost(this.#services, this.#master);
+    this.kafka = new KafkaHost(this.#services, this.#master);
     this.rules = new StatusReader(this.#master, services.clock);
     this.#writes = new WriteQueue({ ...shared, master: this.#master, overload }, options);
     this.#cleanup = new SeriesCleanup({ ...shared, tasks: () => this.#master.tasks() }, options);

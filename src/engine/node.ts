@@ -32,7 +32,7 @@ import type { PointFilter } from "./filters/point-filters.ts";
 import type { GroupCounts } from "./groups/group-counts.ts";
 import type { GroupState } from "./groups/group-state.ts";
 import type { GroupTable } from "./groups/group-table.ts";
-import type { OwnedPartitions } from "./kafka/owned-partitions.ts";
+import type { KafkaPartitions } from "./kafka/kafka-partitions.ts";
 import type { PeriodCursor } from "./missed-periods/period-cursor.ts";
 import type { TaskCatchUp } from "./missed-periods/task-catch-up.ts";
 import type { LastPoints } from "./points/last-points.ts";
@@ -78,7 +78,7 @@ export interface NodeContext {
   /** Shared by all tasks of the engine. */
   readonly inhibitors: Inhibitors;
   /** Set if the task reads from Kafka. */
-  readonly kafka: OwnedPartitions | undefined;
+  readonly kafka: KafkaPartitions | undefined;
   /** Shared by all nodes of the task. */
   readonly closingWindow: ClosingWindow;
   /** A filter that all tasks of the engine share, released when the task stops. */

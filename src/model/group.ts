@@ -49,7 +49,7 @@ export class Group {
   #state3: unknown;
   /** When the group last received a message, in ticks of its task. */
   seen = 0;
-  /** The Kafka partition of the group's last message, or 0. See `engine/kafka/owned-partitions.ts`. */
+  /** The Kafka partition of the group's last message, or 0. See `engine/kafka/kafka-partitions.ts`. */
   part = 0;
   /** The value of `seen` at the last idle check, if there was one. */
   known: number | undefined = undefined;

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Commit } from "#clients/kafka/consumer.ts";
 import type { KafkaBatch } from "#clients/kafka/records.ts";
-import { Partition } from "#engine/kafka/partition.ts";
+import { KafkaPartition } from "#engine/kafka/kafka-partition.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { UnsafeWriteError } from "#engine/runtime/unsafe-write-error.ts";
 import { PartitionReader } from "#ingest/kafka/partition-reader.ts";
@@ -84,8 +84,8 @@ class World {
         return this.outcome(text);
       },
       take: () => Promise.reject(new Error("these are lines")),
-      partitions: {
-        open: (dbrp, source) => new Partition(1, dbrp, source, this.clock),
+      kafka: {
+        open: (dbrp, source) => new KafkaPartition(1, dbrp, source, this.clock),
         save: async () => ({}),
         settled: async () => {},
         endReplay: async () => {},
@@ -137,9 +137,9 @@ describe("a partition", () => {
   test("is read while the disk is full, and committed only when its alerts are stored", async () => {
     const world = new World();
     await world.begin(40);
-    const { partitions } = world.options.engine;
+    const { kafka } = world.options.engine;
     const [full, written] = [new Error("disk is full"), { kind: "written", points: 1 }];
-    partitions.settled = () => Promise.reject(full);
+    kafka.settled = () => Promise.reject(full);
     world.outcome = async (body) => {
       if (body.startsWith("alerting")) throw new UnsafeWriteError(written, full);
       return written;
@@ -150,7 +150,7 @@ describe("a partition", () => {
     }
     const writes = ["write alerting v=0", "write alerting v=1", "write quiet v=2"];
     expect(world.events).toEqual(writes);
-    partitions.settled = async () => {};
+    kafka.settled = async () => {};
     await world.second();
     expect(world.events).toEqual([...writes, "commit 43"]);
   });

@@ -10,7 +10,7 @@ import type {
   Checkpoint,
   Checkpoints,
   CheckpointTest,
-  PartitionCheckpoints,
+  KafkaCheckpoints,
 } from "#engine/kafka/ports.ts";
 import { type Cancel, type Clock, every, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -90,7 +90,7 @@ export class CheckpointService implements Checkpoints {
     this.#cancelSweeps();
   }
 
-  open(key: string): PartitionCheckpoints {
+  open(key: string): KafkaCheckpoints {
     const previous = this.#owned.get(key);
     const closed = Promise.withResolvers<void>();
     const own: Ownership = { key, closed, isClosed: false, epoch: 0, sequence: 0 };

@@ -49,7 +49,7 @@ export function openCheckpoints(
   { topicSync }: Pick<Delivery, "topicSync">,
   closers: Closers,
 ): CheckpointService {
-  connectAbsenceChecks(engine.partitions.absences, member);
+  connectAbsenceChecks(engine.kafka.absences, member);
   const service = new CheckpointService({ ...member, refreshTopics: () => topicSync.refresh() });
   closers.push(() => service.close());
   return service;

@@ -2,7 +2,7 @@
  * Starts and adjusts the timers of handlers with `after` or `repeat`, and of people on call.
  * `plan.ts` computes from them when a notification is due.
  *
- * Rule "Edits and restarts cost nothing" of `docs/paging.md`: a timer is stored with its record, and
+ * Rule "Edits and restarts lose no page" of `docs/paging.md`: a timer is stored with its record, and
  * `sinceBeforeEdit` carries it over an edit.
  */
 

@@ -229,11 +229,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       alert: {
         names,
         checkpoint: {
-          save: (out) => [
-            ...names,
-            this.#saveMoving(out),
-            this.#stopped?.partitions?.save(out) ?? [],
-          ],
+          save: (out) => [...names, this.#saveMoving(out), this.#stopped?.kafka?.save(out) ?? []],
           load: (saved, from) => this.#loadCheckpoint(savedList(saved), from),
         },
         inherit: (saved, { emptied, removed }, renamedFrom) => {
@@ -285,7 +281,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const firing = [...this.#loaded];
     this.#loadMoving(moving, from);
     this.#restoreRows(rowsOf(absences), from, (known, row) =>
-      this.#stopped?.partitions?.load(known, row, ageMs),
+      this.#stopped?.kafka?.load(known, row, ageMs),
     );
     for (const known of firing) {
       if (emptied?.size) this.#warmUp?.begin(known, emptied);

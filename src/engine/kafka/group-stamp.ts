@@ -1,17 +1,17 @@
 /** Stamps the groups that one node creates with the Kafka partition of their messages. */
 
 import type { Group } from "#model/group.ts";
-import type { OwnedPartitions } from "./owned-partitions.ts";
+import type { KafkaPartitions } from "./kafka-partitions.ts";
 
 interface GroupMaker {
   readonly tables: readonly object[];
 }
 
 export class GroupStamp {
-  readonly #kafka: OwnedPartitions;
+  readonly #kafka: KafkaPartitions;
   readonly #node: GroupMaker;
 
-  constructor(kafka: OwnedPartitions, node: GroupMaker) {
+  constructor(kafka: KafkaPartitions, node: GroupMaker) {
     this.#kafka = kafka;
     this.#node = node;
   }

@@ -14,11 +14,11 @@ import {
   type TaskSnapshot,
   takeSnapshot,
 } from "../snapshots/snapshot.ts";
-import type { OwnedPartitions } from "./owned-partitions.ts";
+import type { KafkaPartitions } from "./kafka-partitions.ts";
 
 export interface PartitionOfTask {
   readonly task: Task;
-  readonly kafka: OwnedPartitions;
+  readonly kafka: KafkaPartitions;
   readonly part: number;
 }
 

@@ -40,7 +40,7 @@ export interface Checkpoint extends PartitionState {
 export type CheckpointTest = (checkpoint: Pick<Checkpoint, "offset" | "savedMs">) => boolean;
 
 /** The checkpoints of a partition, while this member owns it. */
-export interface PartitionCheckpoints {
+export interface KafkaCheckpoints {
   /**
    * Returns the newest usable checkpoint on any member. Call it once, before `save`. Without a test,
    * no checkpoint is wanted. Never rejects.
@@ -57,7 +57,7 @@ export interface PartitionCheckpoints {
 
 export interface Checkpoints {
   /** `key` identifies the partition on all members. */
-  open(key: string): PartitionCheckpoints;
+  open(key: string): KafkaCheckpoints;
 }
 
 /** Asks a node of a task about groups, by their IDs. */

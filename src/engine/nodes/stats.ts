@@ -20,7 +20,7 @@ import { type CheckedCount, ForwardedCounts } from "../groups/forwarded-counts.t
 import type { Count, GroupCounts } from "../groups/group-counts.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { groupSeries } from "../groups/series-edit.ts";
-import { PartitionTicks } from "../kafka/partition-ticks.ts";
+import { KafkaTicks } from "../kafka/kafka-ticks.ts";
 import { DEADMAN_LATE_MS_MIN, DEADMAN_SKIPS_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag } from "../properties.ts";
@@ -109,7 +109,7 @@ class Stats {
   readonly #series: GroupState<Series>;
   readonly #ungrouped: Group;
   readonly #corrector: Corrector | undefined;
-  #partitions: PartitionTicks | undefined;
+  #partitions: KafkaTicks | undefined;
   /**
    * The total count at the last tick. If `undefined`, the total is emitted only while no group is
    * known.
@@ -139,7 +139,7 @@ class Stats {
   followPartitions(): void {
     const { kafka } = this.#context;
     const intervalMs = timerMs(this.#options.interval);
-    this.#partitions = kafka && new PartitionTicks(this.#context, kafka, intervalMs);
+    this.#partitions = kafka && new KafkaTicks(this.#context, kafka, intervalMs);
   }
 
   /**

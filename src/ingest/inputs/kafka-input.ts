@@ -14,7 +14,7 @@ import { type KafkaCluster, kafkaOptions } from "#clients/kafka/options.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { KafkaInputConfig } from "#config/sections/inputs.ts";
 import type { Checkpoints } from "#engine/kafka/ports.ts";
-import type { PartitionedEngine } from "#engine/ports.ts";
+import type { KafkaEngine } from "#engine/ports.ts";
 import { kafkaSasl } from "#handlers/kinds/kafka-sasl.ts";
 import { SectionReader } from "#handlers/options/section-reader.ts";
 import { tlsFiles } from "#handlers/options/tls-file-names.ts";
@@ -24,14 +24,14 @@ import type { Log } from "#lib/log.ts";
 import type { Statistic } from "#lib/statistic.ts";
 import { type InputProblem, InputProblems } from "../input-problems.ts";
 import { formatLag, isLagging, lagProblems } from "../kafka/lag-problems.ts";
-import { type PartitionProgress, PartitionReader } from "../kafka/partition-reader.ts";
+import { type KafkaProgress, PartitionReader } from "../kafka/partition-reader.ts";
 import { messageFormat } from "../messages/message-format.ts";
 
 export interface KafkaInputDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly rp: string;
-  readonly engine: PartitionedEngine;
+  readonly engine: KafkaEngine;
   readonly checkpoints: Checkpoints;
   /** `[task] snapshot-interval`. */
   readonly checkpointMs: number;
@@ -185,7 +185,7 @@ export class KafkaInput {
     };
   }
 
-  progress(): readonly PartitionProgress[] {
+  progress(): readonly KafkaProgress[] {
     return this.#reader.progress();
   }
 

@@ -2,7 +2,7 @@
 
 import { MqttSubscription } from "#clients/mqtt-subscription.ts";
 import type { MqttInputConfig } from "#config/sections/inputs.ts";
-import type { PartitionedEngine } from "#engine/ports.ts";
+import type { KafkaEngine } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
@@ -21,7 +21,7 @@ export interface MqttInputDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly rp: string;
-  readonly engine: PartitionedEngine;
+  readonly engine: KafkaEngine;
   readonly store: Store;
   /** See `RetainedMessagesDeps`. */
   rules(): RuleSet;

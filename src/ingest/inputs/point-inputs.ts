@@ -7,7 +7,7 @@
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { Checkpoints } from "#engine/kafka/ports.ts";
-import type { PartitionedEngine } from "#engine/ports.ts";
+import type { KafkaEngine } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -24,7 +24,7 @@ export interface PointInputDeps {
   readonly memberId: string;
   readonly clock: Clock;
   readonly log: Log;
-  readonly engine: PartitionedEngine;
+  readonly engine: KafkaEngine;
   readonly store: Store;
   readonly checkpoints: Checkpoints;
   /** Returns a function that lists the running stream tasks of a database. */

@@ -4,7 +4,7 @@
  * one that is ahead of the committed offset.
  */
 
-import type { Checkpoint, PartitionCheckpoints } from "#engine/kafka/ports.ts";
+import type { Checkpoint, KafkaCheckpoints } from "#engine/kafka/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -13,7 +13,7 @@ import { KAFKA_CHECKPOINT_PAUSE_MS, KAFKA_CHECKPOINT_TIME_SHARE } from "../limit
 export interface CheckpointerDeps {
   readonly clock: Clock;
   readonly log: Log;
-  readonly checkpoints: PartitionCheckpoints;
+  readonly checkpoints: KafkaCheckpoints;
   /** With 0, the only checkpoint is the last one. */
   readonly intervalMs: number;
   /** Returns `undefined` while the state is incomplete. */

@@ -2,21 +2,21 @@
 
 import type { InputProblem } from "../input-problems.ts";
 import { KAFKA_LAG_REPORTED_MS } from "../limits.ts";
-import type { PartitionProgress } from "./partition-reader.ts";
+import type { KafkaProgress } from "./partition-reader.ts";
 
 /** A partition that keeps up with old records, as in a backfill, is not lagging. */
-export function isLagging({ behindMs, heldMs }: PartitionProgress): boolean {
+export function isLagging({ behindMs, heldMs }: KafkaProgress): boolean {
   return behindMs >= KAFKA_LAG_REPORTED_MS && heldMs > 0;
 }
 
-const isHeld = ({ heldMs }: PartitionProgress): boolean => heldMs >= KAFKA_LAG_REPORTED_MS;
+const isHeld = ({ heldMs }: KafkaProgress): boolean => heldMs >= KAFKA_LAG_REPORTED_MS;
 
-export function formatLag({ topic, partition, lag, behindMs }: PartitionProgress): string {
+export function formatLag({ topic, partition, lag, behindMs }: KafkaProgress): string {
   return `partition ${partition} of ${topic} (${lag} records, ${Math.round(behindMs / 1000)} s)`;
 }
 
 /** Returns one problem for each topic. Its name has no figures, because it identifies the alert. */
-export function lagProblems(progress: readonly PartitionProgress[]): readonly InputProblem[] {
+export function lagProblems(progress: readonly KafkaProgress[]): readonly InputProblem[] {
   const affected = progress.filter((one) => isLagging(one) || isHeld(one));
   return [...Map.groupBy(affected, ({ topic }) => topic)].map(([topic, own]) => {
     const numbers = own.map(({ partition }) => partition).sort((a, b) => a - b);

@@ -11,9 +11,9 @@
 import type { AssignedPartition } from "#clients/kafka/offsets.ts";
 import type { KafkaRecord } from "#clients/kafka/records.ts";
 import type { TopicPartition } from "#clients/kafka/sticky-assigner.ts";
-import type { Partition } from "#engine/kafka/partition.ts";
-import type { Checkpoint, Checkpoints, PartitionCheckpoints } from "#engine/kafka/ports.ts";
-import type { PartitionedEngine, WriteDestination } from "#engine/ports.ts";
+import type { KafkaPartition } from "#engine/kafka/kafka-partition.ts";
+import type { Checkpoint, Checkpoints, KafkaCheckpoints } from "#engine/kafka/ports.ts";
+import type { KafkaEngine, WriteDestination } from "#engine/ports.ts";
 import { type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { KeyedLock } from "#lib/keyed-lock.ts";
@@ -28,7 +28,7 @@ export interface OwnedPartitionDeps {
   readonly group: string;
   readonly clock: Clock;
   readonly log: Log;
-  readonly engine: PartitionedEngine;
+  readonly engine: KafkaEngine;
   readonly checkpoints: Checkpoints;
   /** `[task] snapshot-interval`. */
   readonly checkpointMs: number;
@@ -50,7 +50,7 @@ interface Pending {
 export class OwnedPartition implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  readonly state: Partition;
+  readonly state: KafkaPartition;
   marks = new RewindMarks();
   /** Records before this offset are replayed: they were already processed once. */
   repeatedTo: number;
@@ -67,7 +67,7 @@ export class OwnedPartition implements TopicPartition {
   isLost = false;
   readonly #deps: OwnedPartitionDeps;
   readonly #log: Log;
-  readonly #checkpoints: PartitionCheckpoints;
+  readonly #checkpoints: KafkaCheckpoints;
   readonly #checkpointer: Checkpointer;
   /** Keeps writes, saves and loads apart. */
   readonly #lock = new KeyedLock();
@@ -104,7 +104,7 @@ export class OwnedPartition implements TopicPartition {
       commit: (offset) => this.#commit(offset),
       partitionCount: deps.partitionCount,
     });
-    this.state = engine.partitions.open(
+    this.state = engine.kafka.open(
       { db, rp },
       {
         hasLease: this.hasLease,
@@ -139,7 +139,7 @@ export class OwnedPartition implements TopicPartition {
     if (this.isLost) return;
     this.next = rereadFrom ?? this.next;
     if (checkpoint !== undefined) {
-      const all = new Set(engine.partitions.taskIds(this.state));
+      const all = new Set(engine.kafka.taskIds(this.state));
       const except = all.difference(new Set(checkpoint.incomplete));
       this.#pending = { checkpoint, except };
       if (except.size === all.size || this.next > checkpoint.offset) this.next = checkpoint.offset;
@@ -177,7 +177,7 @@ export class OwnedPartition implements TopicPartition {
       if (this.#lostSinceMs !== undefined) {
         const gap = { fromMs: Math.min(this.#lostSinceMs, first.timeMs), toMs: first.timeMs };
         this.#lostSinceMs = undefined;
-        await engine.partitions.recordGap(this.state, gap);
+        await engine.kafka.recordGap(this.state, gap);
       }
       const [isRepeated, except] = [last.offset < this.repeatedTo, this.#pending?.except];
       this.#isConsistent = false;
@@ -204,7 +204,7 @@ export class OwnedPartition implements TopicPartition {
     while (!this.isSafe && !this.isLost) {
       const writes = this.#unsafeWrites;
       try {
-        await engine.partitions.settled();
+        await engine.kafka.settled();
         if (this.#unsafeWrites === writes) this.#unsafeWrites = 0;
       } catch {
         await sleep(clock, KAFKA_COMMIT_MS);
@@ -221,7 +221,7 @@ export class OwnedPartition implements TopicPartition {
     if (this.isLost || this.#pending !== undefined) return;
     if (this.state.isReplaying && this.next >= this.repeatedTo) {
       this.state.isReplaying = false;
-      await this.#exclusively(() => this.#deps.engine.partitions.endReplay(this.state));
+      await this.#exclusively(() => this.#deps.engine.kafka.endReplay(this.state));
       this.#checkpointer.saveSoon();
     }
     this.#reportRead();
@@ -260,7 +260,7 @@ export class OwnedPartition implements TopicPartition {
         return undefined;
       } finally {
         this.#isConsistent = false;
-        this.#deps.engine.partitions.forget(this.state.id);
+        this.#deps.engine.kafka.forget(this.state.id);
       }
     });
     await this.#checkpointer.close(last, isLeaving);
@@ -275,7 +275,7 @@ export class OwnedPartition implements TopicPartition {
 
   async #load(checkpoint: Checkpoint): Promise<void> {
     if (this.isLost || this.#pending === undefined) return;
-    await this.#deps.engine.partitions.load(this.state, checkpoint);
+    await this.#deps.engine.kafka.load(this.state, checkpoint);
     this.#pending = undefined;
     if (checkpoint.marks.length > 0) this.marks = new RewindMarks(checkpoint.marks);
     const replayed = this.repeatedTo - checkpoint.offset;
@@ -285,11 +285,11 @@ export class OwnedPartition implements TopicPartition {
   async #capture(): Promise<Checkpoint | undefined> {
     if (!this.#isConsistent || this.state.isReplaying) return undefined;
     const [offset, marks] = [this.next, this.marks.sample()];
-    return { ...(await this.#deps.engine.partitions.save(this.state)), offset, marks };
+    return { ...(await this.#deps.engine.kafka.save(this.state)), offset, marks };
   }
 
   async #commit(offset: number): Promise<boolean> {
-    await this.#deps.engine.partitions.settled();
+    await this.#deps.engine.kafka.settled();
     // Commits fail during a rebalance.
     if (this.committed < offset) await this.#deps.commitAll().catch(() => {});
     return this.committed >= offset;

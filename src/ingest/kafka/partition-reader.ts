@@ -42,7 +42,7 @@ export interface PartitionReaderOptions
 }
 
 /** The progress of reading a partition. */
-export interface PartitionProgress extends TopicPartition {
+export interface KafkaProgress extends TopicPartition {
   /** Number of unprocessed records. */
   readonly lag: number;
   /** Age of the last processed record, or 0 if there is no lag. */
@@ -179,7 +179,7 @@ export class PartitionReader {
     this.#commitSoon();
   }
 
-  progress(): readonly PartitionProgress[] {
+  progress(): readonly KafkaProgress[] {
     const now = this.#options.clock.now().ms;
     return [...this.#partitions.values()].map(({ topic, partition, next, end, lastMs, state }) => {
       const lag = Math.max(0, end - next);

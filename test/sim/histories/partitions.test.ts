@@ -49,7 +49,7 @@ function readerOf(size: number, rank: number) {
       sim.run(500);
     },
     lose(part: number) {
-      memberAt(rank).run(() => serverOf(memberAt(rank)).engine.partitions.forget(part));
+      memberAt(rank).run(() => serverOf(memberAt(rank)).engine.kafka.forget(part));
     },
     levels() {
       sim.run(CALM_MS);

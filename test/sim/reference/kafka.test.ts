@@ -196,7 +196,7 @@ describe("a rule whose group several partitions feed", () => {
     const play = played(planOf({ all, long: DURATION }, { members: 1, faults }));
     expect(Object.values(sent(play, "all"))).toEqual([["CRITICAL 5", "OK 60"]]);
     expect(sent(play, "long")).toEqual(forAll("CRITICAL 110"));
-    expect(play.server(0).engine.partitions.splitHosts(10)).toEqual([]);
+    expect(play.server(0).engine.kafka.splitHosts(10)).toEqual([]);
   });
 
   test("keeps its windows and is reported, if agents write to random partitions", () => {
@@ -209,7 +209,7 @@ describe("a rule whose group several partitions feed", () => {
     );
     expect(pages).toEqual([["CRITICAL 5"], ["CRITICAL 5"], ["CRITICAL 5"]]);
     expect(play.server(0).alerts.topics.events("full", CRITICAL)).toEqual([]);
-    expect(play.server(0).engine.partitions.splitHosts(10).toSorted()).toEqual(["a", "b", "c"]);
+    expect(play.server(0).engine.kafka.splitHosts(10).toSorted()).toEqual(["a", "b", "c"]);
   });
 });
 

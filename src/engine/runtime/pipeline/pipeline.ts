@@ -22,7 +22,7 @@ import type { GroupCounts } from "../../groups/group-counts.ts";
 import { type ExpiringTable, GroupExpiry, type TaskTicks } from "../../groups/group-expiry.ts";
 import { GroupState } from "../../groups/group-state.ts";
 import { GroupTable } from "../../groups/group-table.ts";
-import type { OwnedPartitions } from "../../kafka/owned-partitions.ts";
+import type { KafkaPartitions } from "../../kafka/kafka-partitions.ts";
 import { IDLE_SWEEPS_SOON } from "../../limits.ts";
 import { type CopyOf, TaskCatchUp } from "../../missed-periods/task-catch-up.ts";
 import type { AnyNodeSpec, Expiring, GroupKeeper } from "../../node.ts";
@@ -72,7 +72,7 @@ export interface PipelineDeps {
   unsettle?(task: string): void;
   isReplicated?(): boolean;
   /** See `NodeContext.kafka`. */
-  kafkaOf?(task: RunningTask): OwnedPartitions | undefined;
+  kafkaOf?(task: RunningTask): KafkaPartitions | undefined;
 }
 
 /** The task that a pipeline belongs to. */
@@ -104,7 +104,7 @@ export class Pipeline implements NodeDeps {
   readonly expiry: GroupExpiry | undefined;
   readonly ticks: TaskTicks;
   readonly sorters: TaskSorters | undefined;
-  readonly kafka: OwnedPartitions | undefined;
+  readonly kafka: KafkaPartitions | undefined;
   /** The time that the nodes have taken so far, in ms. */
   busyMs = 0;
   hasJournals = false;

@@ -29,7 +29,7 @@ import type { PointFilter } from "../../filters/point-filters.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
 import type { GroupState } from "../../groups/group-state.ts";
 import type { GroupTable } from "../../groups/group-table.ts";
-import type { OwnedPartitions } from "../../kafka/owned-partitions.ts";
+import type { KafkaPartitions } from "../../kafka/kafka-partitions.ts";
 import type { PeriodCursor } from "../../missed-periods/period-cursor.ts";
 import type { TaskCatchUp } from "../../missed-periods/task-catch-up.ts";
 import {
@@ -63,7 +63,7 @@ export interface NodeDeps {
   readonly nodes: readonly RunningNode[];
   readonly gate: BatchGate;
   readonly budget: TaskBudget;
-  readonly kafka: OwnedPartitions | undefined;
+  readonly kafka: KafkaPartitions | undefined;
   logOf(node: RunningNode): Log;
   /** Messages that reached the source from outside. */
   readonly received: number;
@@ -325,7 +325,7 @@ export class RunningNode implements NodeContext {
     return catchUp;
   }
 
-  get kafka(): OwnedPartitions | undefined {
+  get kafka(): KafkaPartitions | undefined {
     return this.#host.kafka;
   }
 

@@ -1,4 +1,4 @@
-/** The rules "Reach", "Escalate" and "Edits and restarts cost nothing": the latest time of each page. */
+/** The rules "Reach", "Escalate" and "Edits and restarts lose no page": the latest time of each page. */
 
 import { isPerson, turnsOf } from "../history.ts";
 import { ALL_HOSTS, isMuted, isOpen, matches, openSince } from "../states.ts";

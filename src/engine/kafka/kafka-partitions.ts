@@ -11,7 +11,7 @@ import type { Dbrp } from "#model/dbrp.ts";
 import type { Group } from "#model/group.ts";
 import { SHARED_GROUP_MS } from "../limits.ts";
 import { AbsenceChecks } from "./absence-checks.ts";
-import { Partition } from "./partition.ts";
+import { KafkaPartition } from "./kafka-partition.ts";
 import type { PartitionSource } from "./ports.ts";
 
 /** The last change of a group's stamp. */
@@ -21,14 +21,14 @@ interface Move {
   isRepeated: boolean;
 }
 
-export class OwnedPartitions {
+export class KafkaPartitions {
   /** The partition whose data is being processed, or 0. */
   part = 0;
   /** True if that data has been processed before, so its alerts have been sent. */
   isRepeated = false;
   readonly absences: AbsenceChecks;
   readonly #clock: Clock;
-  readonly #owned = new Map<number, Partition>();
+  readonly #owned = new Map<number, KafkaPartition>();
   readonly #moves = new WeakMap<Group, Move>();
   #lastId = 0;
   /** When the last write began. Reading the clock for each stamp would cost more than the stamp. */
@@ -42,8 +42,8 @@ export class OwnedPartitions {
     );
   }
 
-  open(dbrp: Dbrp, source: PartitionSource): Partition {
-    const partition = new Partition(++this.#lastId, dbrp, source, this.#clock);
+  open(dbrp: Dbrp, source: PartitionSource): KafkaPartition {
+    const partition = new KafkaPartition(++this.#lastId, dbrp, source, this.#clock);
     this.#owned.set(partition.id, partition);
     return partition;
   }
@@ -52,13 +52,13 @@ export class OwnedPartitions {
     this.#owned.delete(part);
   }
 
-  get(part: number): Partition | undefined {
+  get(part: number): KafkaPartition | undefined {
     return this.#owned.get(part);
   }
 
   /** The partitions that feed any of these databases. */
-  feeding(dbrps: readonly Dbrp[]): readonly Partition[] {
-    const isFed = ({ dbrp }: Partition): boolean =>
+  feeding(dbrps: readonly Dbrp[]): readonly KafkaPartition[] {
+    const isFed = ({ dbrp }: KafkaPartition): boolean =>
       dbrps.some(({ db, rp }) => db === dbrp.db && rp === dbrp.rp);
     return [...this.#owned.values().filter(isFed)];
   }

@@ -20,8 +20,8 @@ import {
   savedTuple,
 } from "../snapshots/snapshot.ts";
 import { hasMoved } from "./absence-checks.ts";
-import type { OwnedPartitions } from "./owned-partitions.ts";
-import type { Partition } from "./partition.ts";
+import type { KafkaPartition } from "./kafka-partition.ts";
+import type { KafkaPartitions } from "./kafka-partitions.ts";
 
 /** A group at its last tick. */
 interface Activity {
@@ -43,9 +43,9 @@ export interface Tick {
 /** Stands for the groups that several partitions feed. */
 const SHARED = -1;
 
-export class PartitionTicks {
+export class KafkaTicks {
   readonly #context: NodeContext;
-  readonly #kafka: OwnedPartitions;
+  readonly #kafka: KafkaPartitions;
   readonly #watched: GroupCounts;
   readonly #intervalMs: number;
   readonly #toleratedMs: number;
@@ -55,7 +55,7 @@ export class PartitionTicks {
   /** True once any member has had a group. The ungrouped zero means that none has. */
   #hasHadGroups = false;
 
-  constructor(context: NodeContext, kafka: OwnedPartitions, intervalMs: number) {
+  constructor(context: NodeContext, kafka: KafkaPartitions, intervalMs: number) {
     this.#context = context;
     this.#kafka = kafka;
     this.#watched = context.watched();
@@ -77,7 +77,10 @@ export class PartitionTicks {
     );
     const before = this.#gapTicks;
     this.#gapTicks = new Map();
-    const whenRead = (partitions: readonly Partition[], run: (hadGap: boolean) => void): void =>
+    const whenRead = (
+      partitions: readonly KafkaPartition[],
+      run: (hadGap: boolean) => void,
+    ): void =>
       this.#whenRead(partitions, tick.dueMs, () => run(this.#hadGap(partitions, tick, before)));
     for (const [part, counts] of byPart) {
       const partitions = part === SHARED ? all : all.filter(({ id }) => id === part);
@@ -89,7 +92,7 @@ export class PartitionTicks {
       whenRead(all, (hadGap) => hadGap || this.#sendUngrouped(tick));
   }
 
-  #whenRead(partitions: readonly Partition[], dueMs: number, run: () => void): void {
+  #whenRead(partitions: readonly KafkaPartition[], dueMs: number, run: () => void): void {
     let waiting = partitions.length;
     if (waiting === 0) run();
     for (const partition of partitions) {
@@ -100,7 +103,11 @@ export class PartitionTicks {
   }
 
   /** A broker that fails again and again must not hide a dead host for good. */
-  #hadGap(partitions: readonly Partition[], { dueMs }: Tick, before: Map<number, number>): boolean {
+  #hadGap(
+    partitions: readonly KafkaPartition[],
+    { dueMs }: Tick,
+    before: Map<number, number>,
+  ): boolean {
     const sinceMs = dueMs - this.#intervalMs;
     const ticks = partitions
       .filter((partition) => partition.hadGap(sinceMs, this.#toleratedMs))

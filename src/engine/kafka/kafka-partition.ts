@@ -25,7 +25,7 @@ interface Waiter {
 /** The length of the gap before a takeover without a checkpoint. JSON has no infinity. */
 const UNKNOWN_GAP_MS = Number.MAX_SAFE_INTEGER;
 
-export class Partition {
+export class KafkaPartition {
   /** Unique within the process, and never 0. See `Group.part`. */
   readonly id: number;
   readonly dbrp: Dbrp;

@@ -13,7 +13,7 @@ import type { NodeContext } from "../node.ts";
 import type { SourceTimes } from "../replication/ports.ts";
 import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import { hasMoved } from "./absence-checks.ts";
-import type { OwnedPartitions } from "./owned-partitions.ts";
+import type { KafkaPartitions } from "./kafka-partitions.ts";
 
 export interface CarriedAbsence {
   readonly absentMs: number;
@@ -35,14 +35,14 @@ export interface AbsenceNode {
 
 const CARRY_CHECK_MS = 1_000;
 
-export class PartitionAbsences {
+export class KafkaAbsences {
   readonly #context: NodeContext;
-  readonly #kafka: OwnedPartitions;
+  readonly #kafka: KafkaPartitions;
   readonly #node: AbsenceNode;
   readonly #carried = new Map<AlertGroup, CarriedAbsence>();
   #checkedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: NodeContext, kafka: OwnedPartitions, node: AbsenceNode) {
+  constructor(context: NodeContext, kafka: KafkaPartitions, node: AbsenceNode) {
     this.#context = context;
     this.#kafka = kafka;
     this.#node = node;

@@ -11,19 +11,19 @@ import { QueueLog } from "../snapshots/queue-log.ts";
 import { SNAPSHOT_VERSION } from "../snapshots/snapshot.ts";
 import type { Period } from "../status/inexact-results.ts";
 import type { AbsenceChecks } from "./absence-checks.ts";
-import type { OwnedPartitions } from "./owned-partitions.ts";
-import type { Partition } from "./partition.ts";
+import type { KafkaPartition } from "./kafka-partition.ts";
+import type { KafkaPartitions } from "./kafka-partitions.ts";
 import { deleteGroups, loadPartitionGroups, savePartitionGroups } from "./partition-groups.ts";
 import type { PartitionSource, PartitionState } from "./ports.ts";
 
 const HOST_TAG = "host";
 
-export class PartitionHost {
+export class KafkaHost {
   readonly #services: EngineServices;
   readonly #master: TaskMaster;
-  readonly #kafka: OwnedPartitions;
+  readonly #kafka: KafkaPartitions;
   /** The segments of each partition's last checkpoint, so that the next adds only new points. */
-  readonly #logs = new WeakMap<Partition, WeakMap<Task, QueueLog>>();
+  readonly #logs = new WeakMap<KafkaPartition, WeakMap<Task, QueueLog>>();
 
   constructor(services: EngineServices, master: TaskMaster) {
     this.#services = services;
@@ -36,7 +36,7 @@ export class PartitionHost {
   }
 
   /** Call it when this member is assigned a partition. */
-  open(dbrp: Dbrp, source: PartitionSource): Partition {
+  open(dbrp: Dbrp, source: PartitionSource): KafkaPartition {
     return this.#kafka.open(dbrp, source);
   }
 
@@ -54,7 +54,7 @@ export class PartitionHost {
   }
 
   /** No record of the partition may be written until the promise settles. */
-  async save(partition: Partition): Promise<PartitionState> {
+  async save(partition: KafkaPartition): Promise<PartitionState> {
     const { clock } = this.#services;
     const savedMs = clock.now().ms;
     let tookMs = 0;
@@ -85,7 +85,7 @@ export class PartitionHost {
   }
 
   /** No record of the partition may be written until the promise resolves. Never rejects. */
-  async load(partition: Partition, state: PartitionState): Promise<void> {
+  async load(partition: KafkaPartition, state: PartitionState): Promise<void> {
     const { clock, log: logger } = this.#services;
     const ageMs = (): number => Math.max(0, clock.now().ms - state.savedMs);
     partition.hasCheckpoint = true;
@@ -111,14 +111,14 @@ export class PartitionHost {
   }
 
   /** Tells the tasks that the partition's groups lack a period. Call it before the later records. */
-  recordGap(partition: Partition, gap: Period): Promise<void> {
+  recordGap(partition: KafkaPartition, gap: Period): Promise<void> {
     return this.#eachTask(partition, this.taskIds(partition), (task) =>
       recordGaps(task, ({ part }) => (part === partition.id ? gap : undefined), "retention"),
     );
   }
 
   /** Call it once `isReplaying` is false. No record may be written until the promise resolves. */
-  endReplay(partition: Partition): Promise<void> {
+  endReplay(partition: KafkaPartition): Promise<void> {
     return this.#eachTask(partition, this.taskIds(partition), ({ pipeline }) =>
       this.#kafka.within(partition.id, () => {
         for (const { alerts } of pipeline.nodes) alerts?.endReplay(partition.id);
@@ -127,7 +127,7 @@ export class PartitionHost {
   }
 
   /** The running stream tasks that read the partition's database. */
-  taskIds(partition: Partition): readonly string[] {
+  taskIds(partition: KafkaPartition): readonly string[] {
     return [...this.#master.tasks()].flatMap((task) => (reads(task, partition) ? task.id : []));
   }
 
@@ -143,13 +143,13 @@ export class PartitionHost {
     return [...hosts];
   }
 
-  #logsOf(partition: Partition): WeakMap<Task, QueueLog> {
+  #logsOf(partition: KafkaPartition): WeakMap<Task, QueueLog> {
     return this.#logs.getOrInsertComputed(partition, () => new WeakMap());
   }
 
   /** Visits the tasks between their messages, and yields in between. An edit may replace a task. */
   async #eachTask(
-    partition: Partition,
+    partition: KafkaPartition,
     ids: readonly string[],
     visit: (task: Task) => void,
   ): Promise<void> {
@@ -164,7 +164,7 @@ export class PartitionHost {
   }
 }
 
-function reads({ dbrps, pipeline }: Task, { dbrp }: Partition): boolean {
+function reads({ dbrps, pipeline }: Task, { dbrp }: KafkaPartition): boolean {
   return (
     pipeline.kafka !== undefined && dbrps.some(({ db, rp }) => db === dbrp.db && rp === dbrp.rp)
   );

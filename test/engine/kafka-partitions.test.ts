@@ -45,7 +45,7 @@ test("reread points send no notifications, but later changes do", async () => {
   const world = new TestEngine({ partitioned: PARTITIONED });
   world.start("task", ALERT);
   await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 1 });
-  world.engine.partitions.forget(1);
+  world.engine.kafka.forget(1);
   world.alerts.events.length = 0;
   await write(world, "m,host=a v=5 1\nm,host=b v=5 1", { part: 2, isRepeated: true });
   expect(world.alerts.events).toEqual([]);
@@ -81,7 +81,7 @@ test("the groups of a reassigned partition are deleted, and the others stay", as
   world.start("task", WINDOW);
   await write(world, "m,host=a v=1 1\nm,host=b v=1 1", { part: 1 });
   await write(world, "m,host=c v=1 1\nm,host=c v=1 2", { part: 2 });
-  world.engine.partitions.forget(1);
+  world.engine.kafka.forget(1);
   await write(world, "m,host=a v=1 11\nm,host=c v=1 11", { part: 2 });
   const rows = world.engine.endpoint("task", "out")?.series ?? [];
   expect(rows.map(({ tags, values }) => [tags?.["host"], values?.[0]?.[1]])).toEqual([["c", 2]]);
@@ -113,7 +113,7 @@ test("an alert keeps firing when its duration began before the points that are r
   );
   const at = (second, value) => `m,host=a v=${value} ${2_000_000_000 + second}`;
   await write(world, `${at(0, 5)}\n${at(600, 5)}`, { part: 1 });
-  world.engine.partitions.forget(1);
+  world.engine.kafka.forget(1);
   await write(world, `${at(590, 5)}\n${at(600, 5)}`, { part: 1, isRepeated: true });
   await write(world, `${at(610, 5)}\n${at(620, 0)}`, { part: 1 });
   const events = world.alerts.events.map(({ level, time }) => [level, time.ms / 1_000 - 2e9]);
