@@ -32,7 +32,7 @@ test("every route, flag, key, option and property of the last release still exis
 test("the binary, the changelog, the chart and the lock file have the version of package.json", () => {
   const read = (path: string) => readFileSync(path, "utf8");
   const { version } = JSON.parse(read("package.json"));
-  const [newest, ...earlier] = read("CHANGELOG.md").match(/(?<=^## )\S+/gm);
+  const [newest, ...earlier] = read("CHANGELOG.md").match(/(?<=^(## |\| ))(Unreleased|\d\S+)/gm);
   expect({
     binary: JSON.parse(mustRun("version", "-output", "json")).version,
     changelog: newest === "Unreleased" ? version : newest,
