@@ -41,6 +41,8 @@ export function boundMessages(connection: Connection, bytesMax: number): BoundMe
 }
 
 const PUBLISH = 3;
+/** The library parses all packets of a chunk at once, without yielding. */
+const CHUNK_BYTES = 16 * 1024;
 
 /** Filters the stream of MQTT packets. */
 export class MessageBound extends Transform {
@@ -59,9 +61,13 @@ export class MessageBound extends Transform {
   override _transform(chunk: Buffer, _encoding: string, done: () => void): void {
     const data = this.#partial.length === 0 ? chunk : Buffer.concat([this.#partial, chunk]);
     this.#partial = Buffer.alloc(0);
-    // Consecutive packets within the limit are forwarded as one chunk.
+    // Consecutive packets within the limit are forwarded together.
     let [from, at] = [0, 0];
     while (at < data.length) {
+      if (at - from >= CHUNK_BYTES) {
+        this.push(data.subarray(from, at));
+        from = at;
+      }
       if (this.#left > 0) {
         const size = Math.min(this.#left, data.length - at);
         at += size;

@@ -17,6 +17,8 @@ import { type MqttMessage, RetainedMessages, type RuleSet } from "../messages/re
 /** The batch size, the maximum number of pending batches, and the batch timeout in ms. */
 const [MESSAGES, PENDING, WAIT_MS] = [1_000, 10, 100];
 
+const TURN_MESSAGES = 250;
+
 export interface MqttInputDeps {
   readonly clock: Clock;
   readonly log: Log;
@@ -115,7 +117,7 @@ export class MqttInput {
     this.#messages.add({ topic, value, isRetained, timeMs: this.#deps.clock.now().ms });
     await this.#messages.capacity();
     // The client passes on a broker's whole backlog in one turn of the event loop.
-    if (this.#counters.messages % MESSAGES === 0) await yieldToEventLoop(this.#deps.clock);
+    if (this.#counters.messages % TURN_MESSAGES === 0) await yieldToEventLoop(this.#deps.clock);
   }
 
   /**
