@@ -193,7 +193,7 @@ export const STORM_BENCHES: readonly Measurement[] = [
   routeBench(
     "routes-10000",
     { alerts: 10_000, members: 1 },
-    { [CPU_RATIO]: 2, "KB written per alert": 5 },
+    { [CPU_RATIO]: 2, "KB written per alert": 3 },
   ),
   routeBench(
     "routes-100000",
