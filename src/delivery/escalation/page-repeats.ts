@@ -5,7 +5,7 @@ import { isPageOfPerson } from "#alert/topics/topic-table.ts";
 import { PAGE_REPEAT_MS, PAGE_REPEATS } from "#domain/manual-pages.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import type { LogRecord } from "../log/record.ts";
-import type { PlanContext } from "./round.ts";
+import { lastSentOf, type PlanContext } from "./round.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -15,7 +15,8 @@ const NEVER = Number.POSITIVE_INFINITY;
  */
 export function pageRepeatMs(context: PlanContext, record: LogRecord): number {
   if (!isPageOfPerson(record)) return NEVER;
-  const { id, log, sent, tags, topic } = record;
+  const { id, log, tags, topic } = record;
+  const sent = lastSentOf(context, record);
   const state = context.topics.event(topic, id);
   const openMs = sent && unansweredSince(context, record, sent.atMs);
   if (sent === undefined || state === undefined || openMs === undefined) return NEVER;

@@ -151,6 +151,31 @@ test.each(repeats(seeds(40, 400), 15))(
   },
 );
 
+test.each([
+  ["goes to the new address at once, and repeats there", 1, [], "0@0 1@100 1@300 1@600 1@900"],
+  ["does the same in a cluster", 3, [], "0@0 1@100 1@300 1@600 1@900"],
+  ["is not sent again if it is acknowledged", 1, ["ack"], "0@0"],
+  ["returns at the new address after a snooze", 1, ["snooze"], "0@0 1@3650 1@3950"],
+])("after a correction, a manual page to a person %s", async (_, members, kinds, expected) => {
+  using site = new Site({ ...TUTORIAL, members, owners: members });
+  const saveAddress = (n) => {
+    const ways = [{ kind: "ntfy", options: { topic: `ben-${n}` } }];
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id: "ben", zone: "UTC", ways }));
+  };
+  saveAddress(0);
+  await site.begin();
+  await site.request("oncall/pages", { person: "ben", message: "alpha is 97", user: "olga" });
+  await site.until(50);
+  for (const kind of kinds) await act(site, kind);
+  await site.until(100);
+  saveAddress(1);
+  await site.until(4_000);
+  const sent = site.messages.filter(({ pages }) => pages.includes("alpha"));
+  expect(sent.map(({ address, at }) => `${address}@${Math.floor(at / 10) * 10}`).join(" ")).toBe(
+    expected,
+  );
+});
+
 test.each([0, 0.5, 2, 5])(
   "a manual page that is sent %d s after all members have restarted arrives once",
   async (delay) => {

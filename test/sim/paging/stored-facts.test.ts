@@ -143,6 +143,16 @@ test.each([
     "ben@260",
   ],
   [
+    "an incident that ends while every method fails goes to a corrected address",
+    ": 0 break, 1 break bravo, 2 break delta, 10 crit, 200 ok, 230 correct, 260 break",
+    "anna1@260",
+  ],
+  [
+    "a finished incident that was sent does not go to a corrected address",
+    ": 0 backlog, 60 correct",
+    "anna@0",
+  ],
+  [
     "a spike within group_wait notifies nobody, even if a method fails",
     ": 0 break, 10 crit, 13 ok",
     "",

@@ -12,6 +12,7 @@ import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts"
 import type { DeferredEvent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../../context.ts";
 import { HANDLER_DELETED } from "../../decision/explain.ts";
+import { inheritFinished } from "../../dispatch/finished-incidents.ts";
 import { DELETED_HANDLER_KEPT_MS } from "../../limits.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
 import type { LogRecord } from "../../log/record.ts";
@@ -62,6 +63,7 @@ export class HandlerLifecycle {
     log.unlink();
     if (log.topic !== PEOPLE_TOPIC) log.sinceMs ??= clock.now().ms;
     if (deletedAtMs !== undefined || sinceMs !== log.sinceMs) records.saveHandler(log);
+    if (sinceMs === undefined) inheritFinished(this.#context, log);
     // An alert stays in the incident in which it was sent.
     for (const record of log.contact ? log.records.values() : []) {
       const { groupId } = record;
