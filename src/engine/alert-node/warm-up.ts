@@ -82,11 +82,12 @@ export class WarmUp {
   }
 
   /** Keeps the alert's level until the gap has left the nodes above, or for five minutes. */
-  beginAfterGap(known: AlertGroup, { fromMs, toMs }: Period): void {
+  beginAfterGap(known: AlertGroup, gap: Period): void {
     const whole = this.#ancestors.afterGap();
     if (whole === undefined) return;
     const refill = { ...whole, periodMs: Math.min(whole.periodMs, WINDOW_DOUBT_MS_MAX) };
     const earlier = this.#groups.get(known);
+    const { fromMs, toMs } = earlier === undefined ? gap : mergeGap(earlier, gap);
     if (earlier !== undefined) extend(earlier, refill, fromMs);
     const progress = this.#begin(known, refill);
     // The first result can be that of a window which was open when the gap began.
@@ -235,6 +236,15 @@ function extend(progress: Progress, span: Span, timeMs = 0): void {
   progress.periodMs = Math.max(leftMs, span.periodMs);
   progress.sinceMs = undefined;
   progress.results = Math.max(progress.results, span.results);
+}
+
+/** Takes out a gap that no result has followed yet, so that two causes of one gap do not add up. */
+function mergeGap(progress: Progress, gap: Period): Period {
+  const { gapEndMs, sinceMs } = progress;
+  if (gapEndMs === undefined || sinceMs === undefined) return gap;
+  progress.periodMs -= gapEndMs - sinceMs;
+  progress.sinceMs = undefined;
+  return { fromMs: Math.min(sinceMs, gap.fromMs), toMs: Math.max(gapEndMs, gap.toMs) };
 }
 
 /** A gap has ended by the point that causes the next result, which is early if its sender has a backlog. */
