@@ -177,8 +177,9 @@ class OnCallPlan implements Plan {
     // A page that only the incident has made due does not advance the alert's own escalation.
     const isAhead = this.#ownAtMs > atMs && this.#joinsAtMs <= atMs;
     const own = pageAfter(this.#own, order, atMs, isOfStep && !isAhead);
-    // If the method has had this round's page, a later loop of the incident is the alert's too.
-    const { firstMs, stage } = this.#hasPage ? (furtherOf(order, own, shared) ?? own) : own;
+    // Without a group, the incident's loops are those of the alert, once it has had this round's page.
+    const isSameLoop = this.#hasPage && this.#record.log.handler?.routed?.pages === undefined;
+    const { firstMs, stage } = isSameLoop ? (furtherOf(order, own, shared) ?? own) : own;
     const ongoing = shared.firstMs === firstMs && shared.stage === stage ? undefined : shared;
     return { round: this.#stored, firstMs, stage, ongoing };
   }

@@ -102,6 +102,11 @@ test.each([
     "anna@0 ben@180 anna@320 anna@360 ben@410 ben@540",
   ],
   [
+    "an alert that joins a group whose loops are over still gets all of its own",
+    "route=all policy=loop alarms=true: 0 crit delta, 260 warn delta, 580 crit",
+    "anna@0 ben@180 anna@360 ben@540 anna@580 anna@760 ben@760 ben@940",
+  ],
+  [
     "an event that recurs in a policy that repeats has one series of loops",
     "source=event policy=loop group=false: 0 crit, 320 crit",
     "anna@0 ben@180 anna@320 anna@360 ben@500 ben@540",

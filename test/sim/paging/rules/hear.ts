@@ -16,9 +16,15 @@ const openedAt = ({ beganAt = 0, restartedAt = 0, unsilencedAt = 0 }) =>
 
 export function* hearOpenAlert(history, { deadline }) {
   for (const host of ALL_HOSTS) {
+    // After a handoff, the page for the new person on call waits for `group_wait` again.
     const keyOf = (state, one = state.hosts[host]) =>
       isOpen(one, history.setup) &&
-      turnsOf(state).some((to) => !state.broken[to]) && [openedAt(one), one.firedAt, state.broken];
+      turnsOf(state).some((to) => !state.broken[to]) && [
+        openedAt(one),
+        one.firedAt,
+        state.broken,
+        turnsOf(state)[0],
+      ];
     for (const span of history.spans(keyOf)) {
       const [one, turns] = [span.hosts[host], turnsOf(span)];
       // After an unacknowledgement, whoever was paged last still has their time to respond.
