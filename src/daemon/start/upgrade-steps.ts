@@ -5,10 +5,17 @@ import { completeLogEntries } from "#delivery/log/upgrade-entries.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
 import type { UpgradeStep } from "#storage/upgrade/step.ts";
 import { ordinaryTables } from "#storage/upgrade/steps/ordinary-tables.ts";
-import { packRows } from "#storage/upgrade/steps/pack-rows.ts";
+import { packAlertStates, packRows } from "#storage/upgrade/steps/pack-rows.ts";
 import { wholeTimes } from "#storage/upgrade/steps/whole-times.ts";
 
 /** Append only. Give a new step the next version, and raise `SCHEMA_VERSION` to it. */
 export function upgradeSteps(kinds: readonly AnyTableCodec[]): readonly UpgradeStep[] {
-  return [ordinaryTables, packRows, wholeTimes(kinds), completeLogEntries, moveHashesToHistory];
+  return [
+    ordinaryTables,
+    packRows,
+    wholeTimes(kinds),
+    completeLogEntries,
+    moveHashesToHistory,
+    packAlertStates,
+  ];
 }

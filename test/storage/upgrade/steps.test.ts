@@ -72,6 +72,13 @@ test("the states of alerts move into packs, also those with fractional times", a
   ]);
 });
 
+test("the states of alerts also move into packs from a database of version 7", async () => {
+  const rows = { a: topicEvents.encode({ topic: "t", state: stateOf(FIRING) }) };
+  const read = (store) => store.table(topicEvents).entries();
+  const found = await upgrade({ topic_events: rows }, read, "PRAGMA user_version = 7");
+  expect(found.map(([key]) => key)).toEqual(["a"]);
+});
+
 const COMMENT = 'since [1799031645123.5], says "1799031645123.5000000"';
 const SILENCE = JSON.stringify({
   id: "s1",

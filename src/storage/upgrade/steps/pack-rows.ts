@@ -19,3 +19,6 @@ export const packRows: UpgradeStep = {
     }
   },
 };
+
+/** Databases of versions 4 to 7 have the states of alerts in single rows. */
+export const packAlertStates: UpgradeStep = { ...packRows, version: 8 };
