@@ -16,7 +16,7 @@ import { type ChartImage, sendWithChart } from "./chart/attach.ts";
 import { type FollowUps, mapFollowUps } from "./http/follow-ups.ts";
 import type { ResponseRules } from "./http/http-outcome.ts";
 import type { HttpRequest } from "./http/http-request.ts";
-import { JSON_HEADERS, sendHttp, sendInOrder } from "./http/http-sender.ts";
+import { JSON_HEADERS, sendHttp, sendInOrder, urlProblem } from "./http/http-sender.ts";
 import { Replicas } from "./http/replicas.ts";
 import type { ReceiverResponse } from "./http/response.ts";
 import { SHORT_TEXT_MAX } from "./limits.ts";
@@ -194,7 +194,12 @@ export function serviceHandler<P extends TProperties>(
         const options = optionValues(kind.declared, kind.given, section, delivery);
         const plain = { delivery, event, section, message: undefined, chart: undefined };
         const built = buildRequest({ ...options, ...plain });
-        return "error" in built ? built.error : undefined;
+        if ("kind" in built) return "error" in built ? built.error : undefined;
+        const problems = [built]
+          .flat()
+          .map((one) => urlProblem(requestOf(kind.contract, section, one)));
+        // One valid replica is enough.
+        return problems.includes(undefined) ? undefined : problems[0];
       } catch {
         // Another template does not fit this event.
         return undefined;

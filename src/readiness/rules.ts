@@ -53,7 +53,7 @@ export async function reportRules(
   const notes: (Note & AlertOrigin)[] = [];
   const severities: UsedSeverity[] = [...postedSeverities(firing)];
   const add = async (
-    { kind, name, samples, severity, title, doubt }: Sampled,
+    { kind, name, samples, severity, title, doubt, unmet }: Sampled,
     isDisabled = false,
   ): Promise<void> => {
     const all = await slice.map(samples, (sample) => ({
@@ -78,10 +78,11 @@ export async function reportRules(
     };
     const isInDoubt = doubt !== undefined && !isDisabled;
     rules.push(isInDoubt ? inDoubt(rule, doubt) : rule);
-    if (isInDoubt) {
+    const text = doubt ?? unmet;
+    if (text !== undefined && !isDisabled) {
       const advice =
-        "correct the value; if it is expected to appear later, add .optionalInput() to the alert";
-      notes.push({ kind, name, advice, text: doubt, isInformation: true });
+        "check the spelling; if it appears only in an outage, add .optionalInput() to the alert";
+      notes.push({ kind, name, advice, text, isInformation: !isInDoubt });
     }
     const ownNotes = new Map(all.flatMap((one) => one.notes ?? []).map((one) => [one.text, one]));
     for (const note of ownNotes.values()) notes.push({ ...note, kind, name });

@@ -12,13 +12,15 @@ import {
   isIntegrationPermission,
 } from "#auth/permissions.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
+import { tagTestsOf } from "#engine/status/filters.ts";
 import { JOB_ALERTS, labelsOfJob } from "#posted-alerts/check-ins.ts";
 import { sourceRecords } from "#posted-alerts/sources/definition.ts";
-import { alertInputs, levelTagTests } from "#rules/lint/data-advisories.ts";
+import { alertInputs, levelConditions } from "#rules/lint/data-advisories.ts";
 import type { SeenData } from "#rules/lint/seen-data.ts";
 import { ruleTitleOf } from "#rules/rule-title.ts";
 import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import { referencesOf } from "#tick/syntax/inspect.ts";
 import type { ReadinessDeps, VisibleTokens } from "./ports.ts";
 import type { LabelSet, SeenLabels } from "./seen-labels.ts";
 
@@ -37,6 +39,8 @@ export interface Sampled extends AlertOrigin {
   readonly title?: RuleTitle | undefined;
   /** Why a critical condition cannot hold for the series received so far. */
   readonly doubt?: string | undefined;
+  /** A tag value that a critical condition needs, and that no series has had so far. */
+  readonly unmet?: string | undefined;
 }
 
 /** Returns `undefined` for a task without an alert node. */
@@ -76,12 +80,15 @@ export function sampleRule(
     critical.length === 0
       ? targets.find(({ tags }) => "alertname" in tags)?.tags["severity"]
       : undefined;
-  const testsTags = critical.some(({ node }) => levelTagTests(node, "crit").length > 0);
-  const [doubt] = (testsTags ? alertInputs(task, received, deps.language) : []).flatMap(
-    ({ unmetCritical }) => unmetCritical ?? [],
-  );
+  // The check evaluates the script again. A condition on one unknown field fails, which its status shows.
+  const needsCheck = critical
+    .map(({ node }) => levelConditions(node, "crit"))
+    .some((all) => tagTestsOf(all).length > 0 || all.flatMap(referencesOf).length > 1);
+  const inputs = needsCheck ? alertInputs(task, received, deps.language) : [];
+  const [doubt] = inputs.flatMap(({ unknownCritical }) => unknownCritical ?? []);
+  const [unmet] = inputs.flatMap(({ unmetCritical }) => unmetCritical ?? []);
   const title = ruleTitleOf(targets[0]?.node);
-  return { kind: "rule", name: task.id, samples, severity, title, doubt };
+  return { kind: "rule", name: task.id, samples, severity, title, doubt, unmet };
 }
 
 export function sampleCheckIns({ checkIns, receivedAlerts }: ReadinessDeps): readonly Sampled[] {

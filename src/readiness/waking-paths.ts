@@ -39,6 +39,14 @@ interface Period extends Omit<Outcome, "text"> {
   readonly isLate?: true;
 }
 
+/** One of the waits before a page, and how to shorten it. */
+interface Delay extends Pick<Period, "advice" | "place"> {
+  readonly ms: number;
+}
+
+/** Leaves room for the default `group_wait` beside a delay of exactly five minutes. */
+const TOTAL_DELAY_MAX_MS = WAKE_WITHIN_MS + 30_000;
+
 /** These conditions read what a made-up alert does not know. */
 const UNKNOWN_CONDITION = /\b(name|now)\(/;
 
@@ -149,13 +157,14 @@ export class WakingPaths {
     const { afterMs, condition, handler, isNotified, kind, sender, topic } = recipient;
     const [, escalation] =
       (kind === "oncall" && this.#escalations.get(keyOf(topic, handler))) || [];
-    const direct = escalation
-      ? this.#onCall(escalation, ms)
-      : this.#service(topic, handler, kind, sender);
-    const period = delayed(direct, afterMs, {
-      advice: `shorten the ${isOfRoute(handler) ? "group_wait of their route" : "delay of that handler"}`,
+    const delay = {
+      ms: afterMs,
+      advice: `shorten the ${isOfRoute(handler) ? "group_wait of their route, or the delay of its receiver" : "delay of that handler"}`,
       place: placeOf(handler),
-    });
+    };
+    const period = escalation
+      ? this.#onCall(escalation, ms, delay)
+      : delayed(this.#service(topic, handler, kind, sender), [delay]);
     const name = recipientName(handler, new Map());
     const own = isOfRoute(handler) ? routes.filter(({ receiver }) => receiver === name) : [];
     const until = Math.min(period.until, ...own.map((route) => nextMutingChangeMs(route, ms)));
@@ -185,14 +194,15 @@ export class WakingPaths {
   }
 
   /** Follows the steps, which move on at once from a person who cannot be reached. */
-  #onCall({ fallbacks, steps, topic }: Escalation, ms: number): Period {
+  #onCall({ fallbacks, steps, topic }: Escalation, ms: number, delay: Delay): Period {
     const { oncall } = this.#deps;
     const { directory } = oncall;
     const { rotas } = targetsOf(steps);
-    const escalating = {
-      advice: "give the first person a method that rings, or escalate sooner",
-      place: { page: "oncall" },
-    } as const;
+    const advice = "give the first person a method that rings, or escalate sooner";
+    const after = (stepMs: number): readonly Delay[] => [
+      delay,
+      { ms: stepMs, advice, place: { page: "oncall" } },
+    ];
     const [all, paged, gaps]: [Period[], Set<PersonDefinition>, string[]] = [[], new Set(), []];
     let [until, startMs] = [Number.POSITIVE_INFINITY, 0];
     for (const { nextMs, waitMs, ...step } of steps) {
@@ -211,8 +221,8 @@ export class WakingPaths {
         for (const person of duty.line.flatMap((id) => this.#people.get(id) ?? [])) {
           if (turnMs > 0 && (nextMs === undefined || turnMs >= (waitMs ?? Infinity))) break;
           paged.add(person);
-          const methods = this.#methodsOf(person);
-          all.push(...methods.map((one) => delayed(one, startMs + turnMs, escalating)));
+          const methods = this.#methodsOf(person, after(startMs + turnMs));
+          all.push(...methods);
           if (methods.some((one) => one.isLate || one.advice === undefined))
             turnMs += nextMs ?? FALLBACK_AFTER_MS;
         }
@@ -220,7 +230,7 @@ export class WakingPaths {
       }
       if (lengthMs > 0) startMs += waitMs ?? lengthMs;
     }
-    all.push(...fallbacks.map((id) => delayed(this.#service(topic, id), startMs, escalating)));
+    all.push(...fallbacks.map((id) => delayed(this.#service(topic, id), after(startMs))));
     const wakes = bestOf(all.map((one) => one.wakes));
     const names = [...new Set(all.flatMap((one) => (one.wakes === wakes ? one.text : [])))].join(
       ", ",
@@ -244,7 +254,7 @@ export class WakingPaths {
   }
 
   /** Returns what each contact method for critical alerts does. A chat that cannot send is left out. */
-  #methodsOf(person: PersonDefinition): readonly Period[] {
+  #methodsOf(person: PersonDefinition, before: readonly Delay[]): readonly Period[] {
     const { id, name, ways } = person;
     const place = { page: "person", id } as const;
     return ways.flatMap((method, i) => {
@@ -254,8 +264,8 @@ export class WakingPaths {
       const text = `${name}'s ${methodName(method)}`;
       if (error !== undefined)
         return period.wakes === "no" ? [] : failed({ ...period, text }, error, place);
-      const advice = "use that contact method after at most 5m";
-      return delayed(period, contactMethodOf(method).afterMs, { advice, place });
+      const advice = "use that contact method sooner";
+      return delayed(period, [...before, { ms: contactMethodOf(method).afterMs, advice, place }]);
     });
   }
 
@@ -277,12 +287,10 @@ function failed(period: Period, error: string, place: ReadinessPlace): Period {
   return { ...period, wakes: "no", text: `${period.text} cannot send: ${error}`, advice, place };
 }
 
-function delayed(
-  period: Period,
-  delayMs: number,
-  remedy: Pick<Period, "advice" | "place">,
-): Period {
-  if (period.wakes === "no" || delayMs <= WAKE_WITHIN_MS) return period;
+function delayed(period: Period, delays: readonly Delay[]): Period {
+  const delayMs = delays.reduce((sum, { ms }) => sum + ms, 0);
+  if (period.wakes === "no" || delayMs <= TOTAL_DELAY_MAX_MS) return period;
+  const { ms: _, ...remedy } = delays.reduce((a, b) => (b.ms > a.ms ? b : a));
   const text = `${period.text} is paged only after ${formatDuration(delayMs)}`;
   return { ...period, ...remedy, wakes: "no", text, isLate: true };
 }

@@ -87,6 +87,7 @@ const hosts = (value, second) =>
   ["host=db1,team=db", "host=web1,team=web"]
     .map((tags) => `load,${tags} value=${value} ${second}000000000`)
     .join("\n");
+const secrets = newDirectory();
 const START = Math.floor(Date.now() / 1000) - 60;
 
 beforeAll(async () => {
@@ -112,6 +113,7 @@ beforeAll(async () => {
     directory: newDirectory(),
     http: "auth-enabled = true",
     sections: `[auth]\nenabled = true\nbcrypt-cost = 4\n[alert]\nroute-topics = ["*"]\ntask-topics = false
+secret-dirs = ["${secrets}"]
 [ntfy]\nenabled = true\nurl = "${receiverUrl}"\ntopic = "all"\n[[slack]]\nenabled = true\nurl = "${receiverUrl}slack"
 [heartbeat]\nurl = "${receiverUrl}heartbeat"\ninterval = "1s"`,
   });
@@ -387,12 +389,56 @@ test("a tick needs one path that can send within five minutes", async () => {
   };
   const chat = { kind: "slack", options: { channel: "@emil" } };
   const thenMain = (wait) => `steps: [{people: [emil], wait: ${wait}}, {rota: main}]`;
-  expect(await withEmil([push("emil", { after: "30m" })])).toMatch(/emil is paged only after 30/);
+  expect(await withEmil([push("emil", { after: "30m" })])).toMatch(/emil is paged only after 31/);
   expect(await withEmil([push("emil phone")])).toMatch(/emil's ntfy cannot send/);
-  expect(await withEmil([chat], thenMain("15m"))).toMatch(/anna is paged only after 15/);
+  expect(await withEmil([chat], thenMain("15m"))).toMatch(/anna is paged only after 16/);
   expect(await withEmil([chat], thenMain("5m"))).toBe("");
   expect(await withEmil([push("emil phone")], thenMain("15m"))).toBe("");
   expect(await withEmil([push("emil phone"), push("emil", { after: "5m" })])).toBe("");
+
+  const emilAfter = (delay) => `steps: [{people: [emil]}], after: ${delay}`;
+  expect(await withEmil([push("emil", { after: "4m" })], emilAfter("4m"))).toMatch(
+    /only after 9 min/,
+  );
+  expect(await withEmil([push("emil", { after: "2m" })], emilAfter("3m"))).toBe("");
+  expect(await withEmil([push("emil")], emilAfter("5m"))).toBe("");
+  await savePerson("emil", [push("emil", { after: "3m" })]);
+  expect(await findingsUnder(escalation(emilAfter("0s")), ", group_wait: 3m")).toMatch(
+    /only after 6/,
+  );
+});
+
+test("a service whose URL has no scheme gets no tick", async () => {
+  const twilio = { enabled: true, "account-sid": "AC1", "auth-token": "t", from: "+12025550100" };
+  for (const [kind, set, options] of [
+    ["ntfy", {}, "{topic: ops}"],
+    ["twilio", twilio, "{call: '+12025550101'}"],
+    ["pagerduty2", { enabled: true, "routing-key": "k".repeat(32) }, "{}"],
+  ]) {
+    const findingsWith = async (address) => {
+      await api("POST", `config/${kind}/`, { set: { ...set, url: address } });
+      return (
+        await notesUnder(`service_configs: [{kind: ${kind}, options: ${options}}]`)
+      )[0].join();
+    };
+    expect(await findingsWith(receiverUrl.replace("http://", ""))).toMatch(
+      /cannot send: .*invalid url/,
+    );
+    expect(await findingsWith(receiverUrl)).toBe("");
+  }
+});
+
+test("an empty key file gets no tick", async () => {
+  const [key, unused] = ["key", "unused"].map((name) => join(secrets, name));
+  await Bun.write(unused, "");
+  const findingsWith = async (text) => {
+    await Bun.write(key, text);
+    const auth = `http_config: {basic_auth: {username: u, password_file: '${unused}'}}`;
+    const receiver = `pagerduty_configs: [{url: '${receiverUrl}', routing_key_file: '${key}', ${auth}}]`;
+    return (await notesUnder(receiver))[0].join();
+  };
+  expect(await findingsWith("\n")).toMatch(/cannot send: .*key is empty/);
+  expect(await findingsWith("k".repeat(32))).toBe("");
 });
 
 test("of two scripts that call the same service, only the one with an invalid address loses its tick", async () => {
@@ -422,7 +468,7 @@ test("a receiver loses its tick when an attempt fails, until a test succeeds", a
   expect(await findings()).toBe("");
 });
 
-test("a critical condition on a tag value that no series has gets no tick", async () => {
+test("an unknown tag value in a critical condition is information, and an unknown name costs the tick", async () => {
   await saveRoutes();
   await write("mounts,host=db1,status=ok value=1");
   const conditions = {
@@ -430,16 +476,21 @@ test("a critical condition on a tag value that no series has gets no tick", asyn
     "misspelled-host": `"value" > 5 AND "host" == 'bd1')`,
     "later-host": `"host" == 'db9').optionalInput()`,
     "rare-status": `"status" == 'error')`,
+    "misspelled-name": `"value" > 5 AND "stauts" == 'ok')`,
+    "guarded-name": `"value" > 5 AND isPresent("mode") AND "mode" == 'ro')`,
+    "created-name": `"value" > 5 AND "tier" == 'gold')`,
   };
   for (const [id, condition] of Object.entries(conditions)) {
-    const script = `stream|from().measurement('mounts').groupBy('host')|alert().crit(lambda: ${condition}.topic('${id}')`;
+    const script = `stream|from().measurement('mounts').groupBy('host')${id === "created-name" ? "|default().tag('tier', 'gold')" : ""}|alert().crit(lambda: ${condition}.topic('${id}')`;
     const dbrps = [{ db: "telegraf", rp: "autogen" }];
     await api("POST", "tasks", { id, script, dbrps, status: "enabled" });
   }
   await write("mounts,host=db1,status=ok value=1");
   const { information, rules } = await readiness();
   const unticked = rules.filter(({ name, wakes }) => name in conditions && wakes !== "yes");
-  expect(unticked.map(({ name }) => name)).toEqual(["misspelled-host"]);
+  expect(unticked.map(({ name }) => name)).toEqual(["misspelled-name"]);
+  expect(unticked[0].results[0]).toContain('did you mean "status"?');
+  expect(linesOf(information).join("\n")).toMatch(/^rare-status: .*has not had the value 'error'/m);
   expect(linesOf(information)).toContainEqual(
     expect.stringMatching(/^misspelled-host: .*has not had the value 'bd1'/),
   );

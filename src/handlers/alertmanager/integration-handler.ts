@@ -145,6 +145,15 @@ export function open(options: Options, services: HandlerServices): Handler {
     return new Map(await Promise.all(read));
   };
 
+  // Other files, such as an unused password, may be empty.
+  const emptyKeyProblem = (files: ReadonlyMap<string, string>): string | undefined => {
+    const keys = JSON.stringify(sender.account);
+    const empty = [...files].find(
+      ([file, text]) => !text.trim() && keys.includes(JSON.stringify(file)),
+    );
+    return empty && `${empty[0]} is empty`;
+  };
+
   const send: Handler["send"] = (delivery, signal) =>
     rejectingTemplateErrors(async () => {
       try {
@@ -180,7 +189,7 @@ export function open(options: Options, services: HandlerServices): Handler {
     lane,
     rendersMessage: sender.rendersMessage === true && style !== "alertmanager",
     editsPerMinute: sender.editsPerMinute,
-    missingSecret: () => readFiles().then(() => undefined, errorMessage),
+    missingSecret: () => readFiles().then(emptyKeyProblem, errorMessage),
     concurrency: sender.concurrency,
     receiver: () => sender.receiver ?? account,
     url: () =>

@@ -64,6 +64,16 @@ export async function sendInOrder<Request extends Pick<HttpRequest, "isPart" | "
   return rejection === undefined ? sent : { kind: "retry", error: rejection };
 }
 
+const isHttp = (protocol: string | undefined): boolean =>
+  protocol === "http:" || protocol === "https:";
+
+const invalidUrl = (request: HttpRequest): string =>
+  redact(request, `${request.service}: invalid url ${JSON.stringify(request.url)}`);
+
+/** Returns the error with which `sendHttp` would reject the request's URL. */
+export const urlProblem = (request: HttpRequest): string | undefined =>
+  isHttp(parseUrlCached(request.url).protocol) ? undefined : invalidUrl(request);
+
 export async function sendHttp(
   services: HandlerServices,
   request: HttpRequest,
@@ -72,10 +82,7 @@ export async function sendHttp(
 ): Promise<Outcome> {
   const { service, url } = request;
   const { protocol, origin } = parseUrlCached(url);
-  if (protocol !== "http:" && protocol !== "https:") {
-    const error = `${service}: invalid url ${JSON.stringify(url)}`;
-    return { kind: "rejected", error: redact(request, error) };
-  }
+  if (!isHttp(protocol)) return { kind: "rejected", error: invalidUrl(request) };
   // A service's own limit holds for all of its accounts.
   const name = request.concurrency === undefined ? (request.receiver ?? url) : "";
   const receiver = { origin, name };

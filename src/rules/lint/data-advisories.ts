@@ -9,7 +9,7 @@ import { conditionsOf } from "#engine/status/rule-inputs.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
-import type { NodeDefinition } from "#tick/environment.ts";
+import { ancestorsOf, type NodeDefinition } from "#tick/environment.ts";
 import { builtins } from "#tick/functions/builtins.ts";
 import { TIME_NAME } from "#tick/lambda/scope.ts";
 import { problemForTypes } from "#tick/lambda/unknown-types.ts";
@@ -35,13 +35,21 @@ export interface AlertInput {
   readonly input: PointSchema | undefined;
   /** Set if the critical condition needs a tag value that no series has. */
   readonly unmetCritical: string | undefined;
+  /** Set if the critical condition reads a name that no series has, and that the script does not guard. */
+  readonly unknownCritical: string | undefined;
 }
 
 /** `level` is a property such as `crit`. */
-export function levelTagTests({ calls }: NodeDefinition, level: string): readonly TagTest[] {
+export function levelConditions({ calls }: NodeDefinition, level: string): readonly Expression[] {
   const { args = [] } = calls.findLast(({ name }) => name === level) ?? {};
-  return tagTestsOf(args.flatMap((arg) => (arg.kind === "lambda" ? arg.value : [])));
+  return args.flatMap((arg) => (arg.kind === "lambda" ? arg.value : []));
 }
+
+/** Returns the names whose presence the expression tests. */
+const guardedIn = (lambda: Expression): readonly string[] =>
+  callsOf(lambda)
+    .filter(({ name }) => name === "isPresent")
+    .flatMap(referencesOf);
 
 function unseenValue(tests: readonly TagTest[], { seen = [], types, tags }: PointSchema) {
   const ofTags = tests.filter(({ tag }) => tags.has(tag) && types.get(tag));
@@ -99,6 +107,7 @@ class DataCheck {
         node,
         input,
         unmetCritical: input && this.#unmet(node, "crit", input),
+        unknownCritical: input && this.#unknownCritical(node, input),
       });
     if (input === undefined) return;
     const { method } = node.type;
@@ -137,9 +146,7 @@ class DataCheck {
 
   #checkLambda(lambda: Expression, schema: PointSchema, isCondition: boolean, line: number): void {
     const references = referencesOf(lambda);
-    const optional = callsOf(lambda)
-      .filter(({ name }) => name === "isPresent")
-      .flatMap(referencesOf);
+    const optional = guardedIn(lambda);
     for (const name of references)
       if (name !== TIME_NAME && !optional.includes(name))
         this.#checkName(name, "field or tag", schema, line);
@@ -149,11 +156,28 @@ class DataCheck {
     this.#report(line, `${types}, so this expression fails: ${found.problem}`);
   }
 
-  /** A value that appears only during trouble, such as an error code, is not reported. */
+  /** The value can be a typo, or appear only in an outage. The data does not tell which. */
   #unmet(node: NodeDefinition, level: string, schema: PointSchema): string | undefined {
-    const problem = this.#isOptional ? undefined : unseenValue(levelTagTests(node, level), schema);
-    if (problem === undefined || problem.mayBeRare) return undefined;
-    return `no point of ${schema.measurement} can meet .${level}(), because ${problem.reason}`;
+    const problem = unseenValue(tagTestsOf(levelConditions(node, level)), schema);
+    if (this.#isOptional || problem === undefined) return undefined;
+    return `no point of ${schema.measurement} has met .${level}(), because ${problem.reason}`;
+  }
+
+  #unknownCritical(node: NodeDefinition, { measurement, types }: PointSchema): string | undefined {
+    const [conditions, above] = [levelConditions(node, "crit"), ancestorsOf(node)];
+    // After a union, the schema has only the names of the first input.
+    if (this.#isOptional || above.some(({ type }) => type.method === "union")) return undefined;
+    const allowed = [
+      TIME_NAME,
+      ...[...conditions, ...above.flatMap(conditionsOf)].flatMap(guardedIn),
+    ];
+    const name = conditions
+      .flatMap(referencesOf)
+      .find((one) => !types.has(one) && !allowed.includes(one));
+    return (
+      name &&
+      `.crit() reads ${JSON.stringify(name)}, which no point of ${measurement} has had${didYouMean(name, types.keys())}`
+    );
   }
 
   #checkFilter(node: NodeDefinition, schema: PointSchema): void {
