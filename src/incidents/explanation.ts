@@ -77,8 +77,14 @@ function missesOf(alert: AlertNotifications, reached: readonly RecipientStatus[]
   const names = new Set(reached.map(({ name }) => name));
   const hasRecovered = (one: RecipientStatus): boolean =>
     alert.resolved === true && one.sent !== undefined;
+  // A person's contact method has a handler in each of their rotas, and one page is enough.
+  const isDuplicate = (one: RecipientStatus): boolean =>
+    one.person !== undefined &&
+    !one.sent &&
+    !hasFailed(one) &&
+    reached.some(({ method, person }) => person === one.person && method === one.method);
   return alert.recipients
-    .filter((one) => one.state !== "sent" && !hasRecovered(one))
+    .filter((one) => one.state !== "sent" && !hasRecovered(one) && !isDuplicate(one))
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.next ?? "").localeCompare(b.next ?? ""))
     .map((one) => {
       const isOfMethod =

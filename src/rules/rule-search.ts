@@ -4,11 +4,12 @@ import type { Runtime } from "#lib/runtime.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import { ScriptCache } from "#tasks/script-cache.ts";
+import { conditionOf } from "./rule-condition.ts";
 import { ruleTitleOf } from "./rule-title.ts";
 
 const titles = new ScriptCache<string>();
 
-/** Returns the IDs of the tasks whose ID or title contains each word of the text. */
+/** Returns the IDs of the tasks whose ID, title or condition contains each word of the text. */
 export async function searchRules(
   text: string,
   { clock, language, tasks }: Runtime & TaskFeature,
@@ -21,7 +22,7 @@ export async function searchRules(
       const title = titles.get(task, () => {
         try {
           const { nodes } = language.evaluate(task.script, language.parseVars(task.vars));
-          return Object.values(ruleTitleOf(nodes.at(-1)) ?? {}).join(" ");
+          return [...Object.values(ruleTitleOf(nodes.at(-1)) ?? {}), conditionOf(nodes)].join(" ");
         } catch {
           // An invalid script has no title.
           return "";

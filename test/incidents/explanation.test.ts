@@ -104,6 +104,16 @@ test.each([
     {},
     "Anna was notified, but not again, because the alert is silenced.",
   ],
+  [
+    [to("Anna", "sent"), to("Ben", "sent"), to("Ben", "acknowledged")],
+    {},
+    "Anna and Ben were notified.",
+  ],
+  [
+    [to("Ben", "sent"), to("Ben", "acknowledged", { method: "voice" })],
+    {},
+    "Ben was notified, but not via voice, because someone has acknowledged the alert.",
+  ],
   [[to("Anna", "failed", { sent: SENT })], { resolved: true }, "Anna was notified."],
   [
     [to("Anna", "failed")],

@@ -178,6 +178,16 @@ test("reassignment offers the handlers that all topics share, with the next firs
   ]);
 });
 
+test("a person in two rotas is offered through the rota that has the alert", () => {
+  const health = ["empty:ben", "main:ben", "empty:chris"].map((handler) => ({
+    ...{ handler, topic: "disk", health: "ok" },
+    person: handler.split(":")[1],
+  }));
+  const notifications = { state: "sent", recipients: [entry("main:anna", "sent")] };
+  const targets = reassignTargets([alert("a", { topic: "disk", notifications })], health, NOW);
+  expect(targets.map(({ handler }) => handler)).toEqual(["main:ben", "empty:chris"]);
+});
+
 test("a silence for selected alerts matches exactly those alerts", () => {
   const odd = "load (1m) [a|b] $5";
   const marked = [alert("a"), alert(odd), alert("c", { topic: "cpu" })];

@@ -34,11 +34,20 @@ export function reassignTargets(
       ...hintOf(handler, all, alerts, now),
     }))
     .sort((a, b) => a.rank - b.rank);
+  // A person can be in several rotas. Those that the alerts are routed to come first.
+  const rotaOf = (handler: string): string => handler.replace(/:.*/, "");
+  const routed = new Set(
+    alerts.flatMap(({ notifications }) =>
+      notifications.recipients.map(({ handler }) => rotaOf(handler)),
+    ),
+  );
   // A reassignment goes through a person's contact methods from the given one on.
   const byRecipient = Map.groupBy(targets, ({ handler, person }) =>
     person === undefined ? `handler ${handler}` : person,
   );
-  const distinct = [...byRecipient.values()].flatMap(([first, ...others]) => {
+  const distinct = [...byRecipient.values()].flatMap((all) => {
+    const own = all.filter(({ handler }) => routed.has(rotaOf(handler)));
+    const [first, ...others] = own.length > 0 ? own : all;
     if (first === undefined) return [];
     const { hint, name, person } = first;
     const handler = others.reduce(

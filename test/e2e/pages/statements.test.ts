@@ -267,7 +267,8 @@ url = "${receiverUrl}"
     const page = await open("tasks");
     for (const [search, name] of [
       ["host down", "Host Down"],
-      ["warning", "DiskFull"],
+      ["warning full", "DiskFull"],
+      ["critical load", "load"],
       ["loa", "load"],
     ]) {
       await page.getByPlaceholder("Search rules").fill(search);
