@@ -57,10 +57,12 @@ export async function readSenders({
   const ofMethods = new Map<string, string | undefined>();
   return {
     errorOf,
-    errorOfMethod: ({ id, ways }, index) =>
-      ofMethods.getOrInsertComputed(contactMethodId(id, index), (handler) => {
-        const method = ways[index];
-        return (method && oncall.whyUnusable(method)) ?? errorOf(PEOPLE_TOPIC, handler);
+    errorOfMethod: (person, index) =>
+      ofMethods.getOrInsertComputed(contactMethodId(person.id, index), (handler) => {
+        const method = person.ways[index];
+        const hasFailed = oncall.tests.failedMs(person, index) > (sent.get(handler) ?? 0);
+        const error = (method && oncall.whyUnusable(method)) ?? errorOf(PEOPLE_TOPIC, handler);
+        return error ?? (hasFailed ? "its last test failed" : undefined);
       }),
     lastPageMs: (person, index) => sent.get(contactMethodId(person, index)) ?? 0,
   };

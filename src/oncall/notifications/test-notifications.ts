@@ -6,10 +6,12 @@
 import type { RaisedEvent } from "#alert/events/event.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
+import type { SharedTable } from "#lib/shared-records.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { OWN_TESTS_MAX } from "../limits.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
+import { type FailedTest, testKeyOf } from "./failed-tests.ts";
 import { shiftNotificationEvent } from "./shift-notification-event.ts";
 
 export interface TestResult {
@@ -27,6 +29,7 @@ export interface TestResult {
 
 export interface TestNotifierDeps {
   readonly clock: Clock;
+  readonly failedTests: SharedTable<FailedTest>;
   /**
    * Sends an event through a contact method, by 0-based index, with a timeout. Resolves with the
    * error, or "".
@@ -71,6 +74,11 @@ export class TestNotifier {
     return this.#send("", person, at);
   }
 
+  /** Returns 0 unless the last test of the contact method has failed. */
+  failedMs(person: PersonDefinition, at: number): number {
+    return this.#deps.failedTests.get(testKeyOf(person, at))?.atMs ?? 0;
+  }
+
   #try(rota: string, person: PersonDefinition): readonly Promise<TestResult>[] {
     const { id: who, ways } = person;
     if (ways.length === 0) {
@@ -80,11 +88,8 @@ export class TestNotifier {
     return ways.map((_, at) => this.#send(rota, person, at));
   }
 
-  async #send(
-    rota: string,
-    { id: who, name, ways }: PersonDefinition,
-    at: number,
-  ): Promise<TestResult> {
+  async #send(rota: string, person: PersonDefinition, at: number): Promise<TestResult> {
+    const { id: who, name, ways } = person;
     const place = ways.length === 1 ? "" : ` This is contact method ${at + 1} of ${ways.length}.`;
     const event = shiftNotificationEvent({
       id: `rehearsal:${rota}:${who}:${at + 1}`,
@@ -94,6 +99,13 @@ export class TestNotifier {
       message: `TEST for ${name}: this is a test notification${rota && ` for the rota ${rota}`}. Acknowledge it to test the return path.${place}`,
     });
     const error = await this.#deps.send(who, at, event);
+    const [{ failedTests }, key] = [this.#deps, testKeyOf(person, at)];
+    // The caller needs the result even if the disk is full.
+    await Promise.allSettled([
+      error === ""
+        ? failedTests.get(key) && failedTests.delete(key)
+        : failedTests.put({ key, atMs: Math.floor(event.time.ms) }),
+    ]);
     return { who, way: at + 1, kind: ways[at]?.kind ?? "", ...(error === "" ? {} : { error }) };
   }
 }

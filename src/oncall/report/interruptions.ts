@@ -3,6 +3,7 @@
  * that an incident's timeline shows.
  */
 
+import { recipientName } from "#alert/handlers/receiver-name.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
 import type { HistoryAssignee } from "#alert/history/entry.ts";
 import {
@@ -17,7 +18,7 @@ import {
   type IncidentGroup,
   splitIntoIncidents,
 } from "#alert/history/incident-groups.ts";
-import { type Level, OK } from "#alert/level.ts";
+import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import { distinctTitle } from "#alert/message/alert-title.ts";
 import { ruleOf } from "#alert/message/alert-view.ts";
 
@@ -40,10 +41,12 @@ export interface PersonNotification {
   readonly isGap?: true;
 }
 
-/** The cause of an entry from `gap-pages.ts`. */
+/** The causes of the entries from `gap-pages.ts`. */
 export const GAP_CAUSE = "gap";
+export const NO_METHOD_CAUSE = "no-method";
 
 const isGap = ({ details }: RecordEntry): boolean => details.cause === GAP_CAUSE;
+const isUnsent = (one: RecordEntry): boolean => isGap(one) || one.details.cause === NO_METHOD_CAUSE;
 
 /** The ID and the recorded name of whoever acted. Stored history may have neither. */
 export type Actor = Pick<ActionDetails, "name" | "who">;
@@ -125,10 +128,10 @@ export class InterruptionReader {
   add(given: AlertFiring): void {
     // A gap does not count if a later step, a fallback or the next shift was paged.
     const isCovered =
-      given.record.some(isGap) &&
+      given.record.some(isUnsent) &&
       given.record.some((one) => isAttempt(one) && one.details.step !== undefined);
     const firing = isCovered
-      ? { ...given, record: given.record.filter((one) => !isGap(one)) }
+      ? { ...given, record: given.record.filter((one) => !isUnsent(one)) }
       : given;
     const attempts = firing.record.filter(isAttempt);
     const sent = attempts.find(({ verb }) => verb === "paged");
@@ -155,8 +158,33 @@ export class InterruptionReader {
     };
   }
 
-  #recipientOf({ topic }: AlertFiring, { atMs, details }: RecordEntry): ReturnType<PersonOf> {
-    return this.#personOf(topic, details.handler ?? "", details, atMs);
+  #recipientOf(
+    firing: AlertFiring,
+    { atMs, details, level, verb }: RecordEntry,
+  ): ReturnType<PersonOf> {
+    const { handler = "" } = details;
+    const person = this.#personOf(firing.topic, handler, details, atMs);
+    if (person === undefined) {
+      // A channel is listed only if a critical alert got through nowhere.
+      const isLost =
+        verb === "not-reached" &&
+        level === CRITICAL &&
+        !firing.record.some((one) => isAttempt(one) && one.verb === "paged");
+      if (!isLost) return undefined;
+      return {
+        who: recipientName(handler, new Map()),
+        way: 0,
+        ...(details.rota && { rota: details.rota }),
+      };
+    }
+    // A reassignment can use any rota of its person. It counts for the rota that had the alert.
+    const origin =
+      details.cause === "reassigned" &&
+      firing.record.find(
+        (one) => isAttempt(one) && one.details.cause !== "reassigned" && one.details.rota,
+      );
+    const rota = origin && this.#recipientOf(firing, origin)?.rota;
+    return rota ? { ...person, rota } : person;
   }
 
   #interruptionOf(firing: AlertFiring, incident: number, scope: Scope): Interruption | undefined {

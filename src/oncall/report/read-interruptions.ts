@@ -19,7 +19,7 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { OncallDeps } from "../feature.ts";
 import { dutyAt } from "../schedule.ts";
-import { gapPageOf, gapsIn } from "./gap-pages.ts";
+import { type GapRecords, gapPageOf, gapsIn } from "./gap-pages.ts";
 import { InterruptionReader, type PersonOf } from "./interruptions.ts";
 
 type Uses = OncallDeps & HistoryFeature & { readonly topics: Pick<Topics, "events" | "list"> };
@@ -50,7 +50,8 @@ export async function readInterruptions(
   });
   const own = specs.filter((spec) => rota === undefined || rotasOf(spec).includes(rota));
   const people = new Set(oncall.people().map(({ id }) => id));
-  const personOf = withOffHours(personsOf(specs, people, rota), rota, services);
+  const rotaOf = rotaFinder(specs, rota);
+  const personOf = withOffHours(personsOf(rotaOf, people), rota, services);
   const pages = actions
     .filter(isAttempt)
     .filter(
@@ -75,12 +76,21 @@ export async function readInterruptions(
   );
   stream.addActions(actions.filter(({ time }) => time.ms >= sinceMs));
   const query = { topics, ids: [], sinceMs, untilMs: clock.now().ms + 1 };
-  const { directory } = oncall;
+  const unreachable = oncall
+    .people()
+    .filter(({ ways }) => ways.every(({ levels }) => levels?.includes("CRITICAL") === false));
+  const records = {
+    rotaOf,
+    schedule: oncall.directory,
+    unreachable: new Set(unreachable.map(({ id }) => id)),
+  };
   const span = { from: fromMs, until: query.untilMs };
-  for (const gap of oncall.rotas().flatMap(({ id }) => gapsIn(directory, id, span))) {
-    const during = { ...query, sinceMs: gap.from, untilMs: gap.until, skipsUnwanted: false };
+  const rotas = new Set([...oncall.rotas().map(({ id }) => id), ...specs.flatMap(rotasOf)]);
+  for (const gap of [...rotas].flatMap((id) => gapsIn(records, id, span))) {
+    const { from, levels, until } = gap;
+    const during = { ...query, levels, sinceMs: from, untilMs: until, skipsUnwanted: false };
     for await (const events of pagesOf(during, services))
-      stream.addActions(events.flatMap((event) => gapPageOf(event, directory, personOf) ?? []));
+      stream.addActions(events.flatMap((event) => gapPageOf(event, gap, records) ?? []));
   }
   for await (const events of pagesOf(query, services)) await stream.addEvents(events);
   const pagedEarlier = pages.filter(({ time }) => time.ms < sinceMs);
@@ -167,15 +177,11 @@ function withOffHours(personOf: PersonOf, wanted: string | undefined, { oncall }
 
 const rotasOf = ({ options }: HandlerSpec): readonly string[] => targetsOf(stepsIn(options)).rotas;
 
-/**
- * Maps pages to people: `night:anna` is Anna's first contact method, and `night:anna:2` her second.
- * A stored page may have only this ID, so today's handlers and people decide.
- */
-function personsOf(
+/** Returns the rota that a handler, or the handler of one of its people, pages today. */
+function rotaFinder(
   specs: readonly HandlerSpec[],
-  people: ReadonlySet<string>,
   wanted: string | undefined,
-): PersonOf {
+): GapRecords["rotaOf"] {
   const keyOf = (topic: string, id: string): string =>
     isOfRoute(id) ? id : JSON.stringify([topic, id]);
   const rotas = new Map(
@@ -184,12 +190,20 @@ function personsOf(
       return [keyOf(spec.topic, spec.id), own.find((id) => id === wanted) ?? own[0]];
     }),
   );
+  return (topic, handler) => rotas.get(keyOf(topic, handler.replace(/:.*/, "")));
+}
+
+/**
+ * Maps pages to people: `night:anna` is Anna's first contact method, and `night:anna:2` her second.
+ * A stored page may have only this ID, so today's handlers and people decide.
+ */
+function personsOf(rotaOf: GapRecords["rotaOf"], people: ReadonlySet<string>): PersonOf {
   return (topic, handler, { kind, rota: recorded, to: name }) => {
     const contact = contactOf(handler);
     if (contact === undefined) return undefined;
     if (kind !== undefined)
       return { ...contact, kind, ...(name && { name }), ...(recorded && { rota: recorded }) };
-    const rota = rotas.get(keyOf(topic, handler.replace(/:.*/, "")));
+    const rota = rotaOf(topic, handler);
     return rota !== undefined && people.has(contact.who) ? { ...contact, rota } : undefined;
   };
 }
