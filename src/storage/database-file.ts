@@ -33,6 +33,7 @@ import { tablesOf } from "./layouts/registry.ts";
 import { CHECKPOINT_PAGES, LOCK_WAIT_MS, WAL_BYTES_KEPT } from "./limits.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 import { SCHEMA_VERSION } from "./upgrade/step.ts";
+import { StoredRows } from "./upgrade/stored-rows.ts";
 import { type Upgrade, upgradeDatabase } from "./upgrade/upgrade.ts";
 
 /** Identifies our databases: the bytes "KAPA" at offset 68. */
@@ -328,10 +329,12 @@ function createFile(path: string, kinds: readonly AnyTableCodec[], writes: reado
       database.run(`PRAGMA application_id = ${APPLICATION_ID}`);
       database.run(`PRAGMA user_version = ${SCHEMA_VERSION}`);
       createTables(database, kinds);
-      const known = new Set(kinds.map(({ name }) => name));
-      for (const { table, key, text } of encodeWrites(writes, (name) => known.has(name))) {
-        database.run(`INSERT OR REPLACE INTO "${table}" VALUES (?, ?)`, [key, text ?? null]);
-      }
+      const known = new Map(kinds.map((kind) => [kind.name, kind]));
+      const encoded = encodeWrites(writes, (name) => known.has(name));
+      const newest = new Map(encoded.map((one) => [`${one.table} ${one.key}`, one]));
+      const rows = new StoredRows(database);
+      for (const { table, key, text } of newest.values())
+        if (text !== undefined) rows.insert(known.get(table) ?? { name: table }, key, text);
       database.run("COMMIT");
     } finally {
       database.close(true);
