@@ -24,6 +24,7 @@ export const ON_HOSTS = {
 export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start":
     "takes minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
+  "./scripts/bench --only alerts-poll,history-search,rota-storm": "takes ten minutes",
   "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
   "kapacitor tour": "runs until it is interrupted: see e2e/tour.test.ts",

@@ -72,6 +72,12 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
       `${nameOf(route)} 304`,
       "the ETag of an earlier response: response-cache.test.ts",
     ]),
+  ...routes
+    .filter(({ statuses }) => 412 in statuses)
+    .map((route): [string, string] => [
+      `${nameOf(route)} 412`,
+      "the ETag of an earlier response: conformance/changes.test.ts",
+    ]),
   ...["/api/v1/write", "/api/v1/prom/write"].flatMap((path): [string, string][] => [
     [`POST ${path} 401`, "samples, which are no text: prometheus-write.test.ts"],
     [`POST ${path} 503`, "the same"],

@@ -5,21 +5,14 @@
  */
 
 import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/events/event.ts";
-import { OK } from "#alert/level.ts";
 import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
-import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
-import {
-  isAcceptedByRota,
-  isOfSummary,
-  summarizeLate,
-} from "../decision/late-data/caught-up-events.ts";
+import { isAcceptedByRota, summarizeLate } from "../decision/late-data/caught-up-events.ts";
 import { causedMs, type LateFiring, lengthOf } from "../decision/late-data/late-firings.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { lineOf } from "../escalation/timers.ts";
 import { TIMER_TOLERANCE_MS } from "../limits.ts";
-import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { FullContext } from "../reconcile/context.ts";
@@ -80,21 +73,6 @@ export function keepFinished(context: FullContext, end: RaisedEvent, isResuming:
       if (due(new RecordSituation(context, record, handler)).action !== "send") continue;
       record.markUnsure(firing.event);
       records.save(record, "soon");
-    }
-  }
-}
-
-/** Gives a new contact the summaries that its escalation has yet to send, which no topic has any more. */
-export function inheritFinished({ records }: DeliveryContext, log: HandlerLog): void {
-  for (const other of log.contact === undefined ? [] : records.of(log.topic)) {
-    if (other.contact?.escalation !== log.contact?.escalation) continue;
-    for (const { escalation, event, id, latest, tags } of other.records.values()) {
-      if (!escalation || !event || !isOfSummary(event) || latest.level === OK) continue;
-      if (log.records.has(id)) continue;
-      const record = records.openRecord(log, id, event.level);
-      record.skip(event);
-      Object.assign(record, { event, tags, escalation: { ...escalation, queued: undefined } });
-      records.save(record, "now");
     }
   }
 }

@@ -12,7 +12,6 @@ import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts"
 import type { DeferredEvent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../../context.ts";
 import { HANDLER_DELETED } from "../../decision/explain.ts";
-import { inheritFinished } from "../../dispatch/finished-incidents.ts";
 import { DELETED_HANDLER_KEPT_MS } from "../../limits.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
 import type { LogRecord } from "../../log/record.ts";
@@ -23,7 +22,7 @@ import type { RecordUpdater } from "../record-updater.ts";
 import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
 import type { Sweeper } from "../sweeper.ts";
 import type { FormerReceivers } from "./former-receivers.ts";
-import { keepForRecoveries, retire } from "./retired-contacts.ts";
+import { inheritFinished, keepForRecoveries, retire } from "./retired-contacts.ts";
 import type { StrandedIncidents } from "./stranded-incidents.ts";
 
 export interface HandlerLifecycleDeps {

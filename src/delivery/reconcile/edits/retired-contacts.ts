@@ -5,9 +5,11 @@
  */
 
 import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
+import { OK } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { DeliveryContext } from "../../context.ts";
+import { isOfSummary } from "../../decision/late-data/caught-up-events.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
 import type { ActiveHandler } from "../../receivers/active-handler.ts";
 import { FormerReceiver } from "../../receivers/former-receiver.ts";
@@ -54,4 +56,19 @@ export function retire(
   log.former.usedAt = clock.monoMs();
   records.define(log, definition);
   for (const record of log.records.values()) handler.groups?.track(record);
+}
+
+/** Gives a new contact the summaries that its escalation has yet to send, which no topic has any more. */
+export function inheritFinished({ records }: DeliveryContext, log: HandlerLog): void {
+  for (const other of log.contact === undefined ? [] : records.of(log.topic)) {
+    if (other.contact?.escalation !== log.contact?.escalation) continue;
+    for (const { escalation, event, id, latest, tags } of other.records.values()) {
+      if (!escalation || !event || !isOfSummary(event) || latest.level === OK) continue;
+      if (log.records.has(id)) continue;
+      const record = records.openRecord(log, id, event.level);
+      record.skip(event);
+      Object.assign(record, { event, tags, escalation: { ...escalation, queued: undefined } });
+      records.save(record, "now");
+    }
+  }
 }
