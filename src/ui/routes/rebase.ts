@@ -4,13 +4,13 @@ import type { RouteEdit, RouteFile } from "#api/route-editor.ts";
 
 type Path = readonly number[];
 
-/** Names each route by the matchers that lead to it, so that the name outlives a move. By path. */
+/** Names each route by the matchers and levels that lead to it, so that the name outlives a move. By path. */
 export function routeIds({ routes }: RouteFile): ReadonlyMap<string, string> {
   const ids = new Map<string, string>();
   const taken = new Set<string>();
   for (const { path, settings } of routes) {
     const parent = path.length === 0 ? "" : ids.get(String(path.slice(0, -1)));
-    let id = `${parent}/${JSON.stringify(settings.matchers ?? [])}`;
+    let id = `${parent}/${JSON.stringify([settings.level, settings.matchers ?? []])}`;
     while (taken.has(id)) id += "+";
     taken.add(id);
     ids.set(String(path), id);
