@@ -74,8 +74,8 @@ export class OldPoints {
 
   /** Call it for each result. Keeps the level while a window above the node contains old points. */
   followWindow(known: AlertGroup): void {
-    const { oldAgeMs } = this.#context.closingWindow;
-    if (known.evaluated !== OK && oldAgeMs > 0) this.#warmUp?.beginAfterOldPoint(known, oldAgeMs);
+    if (known.evaluated !== OK && this.#context.closingWindow.hasOldPoints)
+      this.#warmUp?.beginAfterOldPoint(known);
   }
 
   /** Records a reading. Returns true if this class holds it, or has released it already. */
@@ -94,8 +94,10 @@ export class OldPoints {
     const newer = this.#recordOrder(order, reading.point, ms);
     if (newer === undefined) return false;
     newer.oldSinceMs ??= services.clock.monoMs();
-    const ageMs = newer.newestMs - ms;
-    const holdMs = holdMsOf(newer.intervalMs || reading.point.series.intervalMs, ageMs);
+    const holdMs = holdMsOf(
+      newer.intervalMs || reading.point.series.intervalMs,
+      newer.newestMs - ms,
+    );
     if (services.clock.monoMs() - newer.oldSinceMs >= holdMs) {
       this.#trust(known, order, reading);
       return true;
@@ -104,7 +106,7 @@ export class OldPoints {
     const point = detached(this.#context.whole(reading.point));
     this.#hold(known, order, { ...reading, point }, holdMs);
     // The nodes above have counted the point, and may have restarted a duration.
-    this.#warmUp?.beginAfterOldPoint(known, ageMs);
+    this.#warmUp?.beginAfterOldPoint(known);
     return true;
   }
 

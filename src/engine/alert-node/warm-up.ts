@@ -6,10 +6,9 @@
 
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import type { Point } from "#model/point.ts";
 import type { Span } from "#tick/node-traits.ts";
-import { BACKFILL_DOUBT_MS_MAX, OLD_POINT_HOLD_MS, WINDOW_DOUBT_MS_MAX } from "../limits.ts";
+import { OLD_POINT_HOLD_MS, WINDOW_DOUBT_MS_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { Period } from "../status/inexact-results.ts";
@@ -100,14 +99,12 @@ export class WarmUp {
 
   /**
    * Keeps the alert's level until an old point has left the nodes above. Further old points extend
-   * that only for a minute, because a sender may keep repeating its recent points. Those of a backfill
-   * extend it for an hour.
+   * that only for a minute, or a sender that keeps repeating its points would never recover.
    */
-  beginAfterOldPoint(known: AlertGroup, ageMs: number): void {
+  beginAfterOldPoint(known: AlertGroup): void {
     const nowMs = this.#context.services.clock.monoMs();
     const oldSinceMs = this.#groups.get(known)?.oldSinceMs ?? nowMs;
-    const limitMs = ageMs > OVERDUE_AGE_MAX_MS ? BACKFILL_DOUBT_MS_MAX : OLD_POINT_HOLD_MS;
-    if (nowMs - oldSinceMs >= limitMs) return;
+    if (nowMs - oldSinceMs >= OLD_POINT_HOLD_MS) return;
     const refill = this.#ancestors.afterOldPoint();
     if (refill !== undefined) this.#begin(known, refill).oldSinceMs = oldSinceMs;
   }

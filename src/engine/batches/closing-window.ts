@@ -7,19 +7,19 @@ export class ClosingWindow {
   /** The time of the closing point. `undefined` unless a window is being emitted. */
   pointMs: number | undefined = undefined;
   /**
-   * While a window is being emitted that has taken in old points from before its start, such as those
-   * of a backfill: how long before that start the oldest is. Otherwise 0. Only the first such emission has it.
+   * True while a window is being emitted that has taken in an old point from before its start, such
+   * as one of a backfill. Only the first such emission says so.
    */
-  oldAgeMs = 0;
+  hasOldPoints = false;
 
   /** Emits a window with `send`, and takes over its mark of old points. */
-  emit(window: { oldAgeMs: number }, pointMs: number, send: () => void): void {
+  emit(window: { hasOldPoints: boolean }, pointMs: number, send: () => void): void {
     const outer = this.enter(pointMs);
-    const outerAgeMs = this.oldAgeMs;
-    this.oldAgeMs = Math.max(outerAgeMs, window.oldAgeMs);
-    window.oldAgeMs = 0;
+    const hadOldPoints = this.hasOldPoints;
+    this.hasOldPoints ||= window.hasOldPoints;
+    window.hasOldPoints = false;
     send();
-    this.oldAgeMs = outerAgeMs;
+    this.hasOldPoints = hadOldPoints;
     this.pointMs = outer;
   }
 

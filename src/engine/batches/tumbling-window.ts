@@ -39,7 +39,7 @@ class Span extends FoldedBatch {
   /** Points in the window. */
   size = 0;
   latestMs: number;
-  oldAgeMs = 0;
+  hasOldPoints = false;
 
   constructor(name: string, next: Time, latestMs: number) {
     super();
@@ -69,6 +69,7 @@ export class TumblingWindow extends ForwardingNode {
     this.#services = context.services;
     this.#spans = new TimedState(context, {
       copy: (span) => this.#copy(span),
+      refillMs: Number(options.every) / 1e6,
       release: (span) => this.#held.release(span.held),
       aggregate: fold.name,
       save: (span, out) => {
@@ -82,13 +83,17 @@ export class TumblingWindow extends ForwardingNode {
   override point(group: Group, point: Point): void {
     const { timeMs, timeNs } = point;
     let span = this.#spans.at(group, timeMs, point.series);
+    if (span === undefined && this.#options.align && point.series.oldSinceMs !== undefined) {
+      // After a clock was set back, a partial window would give a false count or sum.
+      const start = this.#nextAfter(timeMs, timeNs);
+      this.#open(group, point.series.name, start.ms, start.ns).latestMs = timeMs;
+      return;
+    }
     if (span === undefined) span = this.#open(group, point.series.name, timeMs, timeNs);
     else if (isDue(span, timeMs, timeNs)) this.#close(group, span, timeMs, timeNs);
     else if (span.size === 0 && this.#isTooOld(span, timeMs, timeNs)) return;
-    if (isOldPoint(point, this.#services)) {
-      const startMs = addDuration(span.nextMs, span.nextNs, this.#minusEvery).ms;
-      span.oldAgeMs = Math.max(span.oldAgeMs, startMs - timeMs);
-    }
+    if (isOldPoint(point, this.#services))
+      span.hasOldPoints ||= this.#isTooOld(span, timeMs, timeNs);
     this.#add(span, point);
   }
 

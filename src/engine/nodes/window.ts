@@ -133,7 +133,7 @@ class Span extends PointRing {
   nextMs: number;
   nextNs: number;
   latestMs: number;
-  oldAgeMs = 0;
+  hasOldPoints = false;
 
   constructor(name: string, next: Time, latestMs: number, formats: RowFormats | undefined) {
     super(formats);
@@ -163,6 +163,7 @@ class TimeWindow extends ForwardingNode {
     this.#services = context.services;
     this.#spans = new TimedState(context, {
       copy: (span) => this.#copy(span),
+      refillMs: Number(options.period) / 1e6,
       release: (span) => this.#held.release(span.size),
       save: (span, out) => [span.name, span.nextMs, span.nextNs, out.queue(span, POINT_ITEMS)],
       load: (saved, _group, from) => {
@@ -185,13 +186,14 @@ class TimeWindow extends ForwardingNode {
 
   override point(group: Group, point: Point): void {
     const { timeMs, timeNs } = point;
+    const { name, oldSinceMs } = point.series;
     let span = this.#spans.at(group, timeMs, point.series);
-    if (span === undefined) span = this.#open(group, point.series.name, timeMs, timeNs);
+    // After a clock was set back, a partial window would give a false count or sum.
+    if (span === undefined)
+      span = this.#open(group, name, timeMs, timeNs, oldSinceMs !== undefined);
     this.#held.add(1);
-    if (isOldPoint(point, this.#services)) {
-      const startMs = addDuration(span.nextMs, span.nextNs, this.#minusPeriod).ms;
-      span.oldAgeMs = Math.max(span.oldAgeMs, startMs - timeMs);
-    }
+    if (isOldPoint(point, this.#services))
+      span.hasOldPoints ||= timeMs < addDuration(span.nextMs, span.nextNs, this.#minusPeriod).ms;
     if (this.#options.every === 0) {
       span.push(point);
       this.#advance(group, span, timeMs, timeNs);
@@ -249,8 +251,9 @@ class TimeWindow extends ForwardingNode {
     return copy;
   }
 
-  #open(group: Group, name: string, ms: number, ns: number): Span {
-    const { fillPeriod, period, every, align } = this.#options;
+  #open(group: Group, name: string, ms: number, ns: number, mustFill = false): Span {
+    const { period, every, align } = this.#options;
+    const fillPeriod = mustFill || this.#options.fillPeriod;
     let next = addDuration(ms, ns, fillPeriod ? period : every);
     if (align) {
       const down = truncateTime(next.ms, next.ns, every);
@@ -296,7 +299,7 @@ interface Counted {
   readonly points: PointRing;
   total: number;
   nextEmit: number;
-  oldAgeMs: number;
+  hasOldPoints: boolean;
 }
 
 class CountWindow extends ForwardingNode {
@@ -331,7 +334,7 @@ class CountWindow extends ForwardingNode {
           points,
           total: savedNumber(total),
           nextEmit: savedNumber(nextEmit),
-          oldAgeMs: 0,
+          hasOldPoints: false,
         };
       },
     });
@@ -342,7 +345,7 @@ class CountWindow extends ForwardingNode {
     const counted = this.#counted.get(group) ?? this.#open(group, point.series.name);
     const { points } = counted;
     if (points.size > 0 && isOldPoint(point, this.#services))
-      counted.oldAgeMs = Math.max(counted.oldAgeMs, points.msAt(0) - point.timeMs);
+      counted.hasOldPoints ||= point.timeMs < points.msAt(0);
     points.push(point);
     if (points.size > periodCount) points.dropFirst();
     else this.#held.add(1);
@@ -376,7 +379,7 @@ class CountWindow extends ForwardingNode {
     const { periodCount, everyCount, fillPeriod } = this.#options;
     const nextEmit = fillPeriod ? periodCount : everyCount;
     const points = new PointRing(this.#formats);
-    return this.#counted.set(group, { name, points, total: 0, nextEmit, oldAgeMs: 0 });
+    return this.#counted.set(group, { name, points, total: 0, nextEmit, hasOldPoints: false });
   }
 }
 

@@ -21,6 +21,8 @@ export interface Timed {
 
 export interface TimedCodec<S> extends StateCodec<S> {
   copy(state: S): S;
+  /** See `Timeline`. */
+  readonly refillMs?: number;
 }
 
 /** Only the few groups with a jump have this. */
@@ -117,7 +119,8 @@ export class TimedState<S extends Timed> {
   #step(group: Group, state: S | undefined, ms: number, series?: Series): S | undefined {
     if (!this.#isStream) return state;
     const latestMs = state?.latestMs ?? Number.NEGATIVE_INFINITY;
-    const line = { latestMs, jump: this.#suspicions.get(group)?.jump };
+    const { refillMs } = this.#codec;
+    const line = { latestMs, jump: this.#suspicions.get(group)?.jump, refillMs };
     const step = stepTo(line, ms, series, this.#services);
     if (step === "set back") return this.#undo(group, ms);
     const { jump } = line;

@@ -39,6 +39,8 @@ export interface Timeline {
   /** −∞ before the first point. */
   latestMs: number;
   jump: Jump | undefined;
+  /** How long the node needs to rebuild its state. It waits out a shorter step of a clock instead. */
+  readonly refillMs?: number | undefined;
 }
 
 export type Step = "steady" | "jumped" | "set back";
@@ -124,7 +126,7 @@ function stepBack(
   services: TimeServices,
 ): Step {
   const { latestMs, jump } = line;
-  if (series !== undefined && isClockSetBack(latestMs, ms, series, services)) line.jump = undefined;
+  if (series !== undefined && isClockSetBack(line, ms, series, services)) line.jump = undefined;
   else if (!isWrong(line, ms, nowOf(services))) return "steady";
   else if (jump !== undefined) {
     jump.behindMs = Math.min(jump.behindMs ?? ms, ms);
@@ -138,7 +140,7 @@ function stepBack(
 
 /** A series that has always been behind the others says nothing about their time. */
 function isClockSetBack(
-  latestMs: number,
+  { latestMs, refillMs = 0 }: Timeline,
   ms: number,
   series: Series,
   { clock, isOffline }: TimeServices,
@@ -146,7 +148,8 @@ function isClockSetBack(
   const { intervalMs, newestMs } = series;
   if (isOffline || isBeyond(latestMs, newestMs) || isFuture(newestMs, clock.now().ms)) return false;
   series.oldSinceMs ??= clock.monoMs();
-  return clock.monoMs() - series.oldSinceMs >= holdMsOf(intervalMs, newestMs - ms);
+  const hasLasted = clock.monoMs() - series.oldSinceMs >= holdMsOf(intervalMs, newestMs - ms);
+  return hasLasted && latestMs - ms > refillMs;
 }
 
 function isWrong({ latestMs, jump }: Timeline, ms: number, nowMs: number): boolean {

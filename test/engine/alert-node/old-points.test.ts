@@ -77,16 +77,6 @@ describe.each([
     ["a backfill", (sender) => sender.backfill(40)],
     ["a delayed copy of a write", (sender) => sender.write(40, [NOW_S])],
     [
-      "a backfill that lasts five minutes",
-      async (sender) => {
-        for (let i = 0; i < 30; i++) {
-          const times = Array.from({ length: 30 }, (_, n) => NOW_S - DAY + 30 * i + n);
-          await sender.write(40, times);
-          await sender.report(97, 1);
-        }
-      },
-    ],
-    [
       "a delayed copy that is the first write after a restart",
       async (sender) => {
         await sender.restart();
@@ -233,6 +223,31 @@ describe("a correct sender", () => {
     await sender.report(97, 1, { everyS: 20 });
     await sender.report(40, 1, { everyS: 61, offsetS: -120 });
     expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test.each([
+    ["period(180s).every(10s).fillPeriod()", 300],
+    ["period(180s).every(10s)", 300],
+    ["period(180s).every(10s)", 3_600],
+    ["period(180s).every(180s).align()", 3_600],
+    ["period(180s).every(0s)", 3_600],
+  ])("keeps its count in a window with %s after a step of %d s", async (window, stepS) => {
+    const nodes = `|window().${window}|count('v').as('v')`;
+    const sender = new Sender(alert(nodes, `.crit(lambda: "v" < 16).warn(lambda: TRUE)`));
+    await sender.report(1, 60);
+    const before = sender.levels;
+    expect(before).toEndWith("WARNING");
+    await sender.report(1, 60, { offsetS: -stepS });
+    expect(sender.levels).toBe(before);
+  });
+
+  test("recovers and fires again although a second sender of its series is hours behind", async () => {
+    const sender = new Sender(alert("|window().period(30s).every(10s)|mean('v').as('v')"));
+    for (const value of [97, 40, 97].flatMap((one) => Array(15).fill(one))) {
+      await sender.write(value, [sender.nowS - 7_200]);
+      await sender.report(value, 1);
+    }
+    expect(sender.levels).toBe("CRITICAL OK CRITICAL");
   });
 
   test("does not reach a duration early because its clock was set back", async () => {
