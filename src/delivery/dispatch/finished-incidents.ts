@@ -5,7 +5,7 @@
  */
 
 import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/events/event.ts";
-import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
+import { OVERDUE_AGE_MAX_MS, PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import { due } from "../decision/due.ts";
 import { isAcceptedByRota, summarizeLate } from "../decision/late-data/caught-up-events.ts";
@@ -28,6 +28,7 @@ export function keepFinished(context: FullContext, end: RaisedEvent, isResuming:
   const isFromData = end.fieldTypes !== undefined;
   const raisedAtMs = raisedMs(end, nowMs);
   const isLate = isFromData && raisedAtMs - causedMs(end) > PROCESS_PAUSE_MS;
+  const isBackfill = raisedAtMs - causedMs(end) >= OVERDUE_AGE_MAX_MS;
   const firing = firingOf(
     end.topic,
     before,
@@ -63,8 +64,8 @@ export function keepFinished(context: FullContext, end: RaisedEvent, isResuming:
       continue;
     if (handler.escalation || handler.groups) {
       if (record.failure?.isRefused && !handler.escalation?.onCall) continue;
-      // Without data, nothing tells when the alert has ended during a stall.
-      if (!isFromData && record.sends === 0 && record.failure === undefined) continue;
+      // Without data, nothing tells when the alert has ended during a stall. Nor does a backfill.
+      if ((!isFromData || isBackfill) && record.sends === 0 && record.failure === undefined) continue;
       if (leavesAtMs(context, record, handler) + TIMER_TOLERANCE_MS < endMsOf(record))
         for (const one of [record, ...lineOf(context, record)])
           summarizeLate(context, one, [firing]);

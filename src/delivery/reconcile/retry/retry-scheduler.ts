@@ -27,6 +27,8 @@ export class RetryScheduler {
   /** `isRefused`: the receiver rejected this event, and may accept others. */
   recordFailure(record: LogRecord, isRefused: boolean): void {
     const { log, progress } = record;
+    // The backoff is kept by handler ID, which changes when an address is retired.
+    if (progress.retry !== undefined) progress.retry = { ...progress.retry, handler: log.id };
     progress.retry ??= {
       event: log,
       handler: log.id,
