@@ -65,7 +65,8 @@ export function keepFinished(context: FullContext, end: RaisedEvent, isResuming:
     if (handler.escalation || handler.groups) {
       if (record.failure?.isRefused && !handler.escalation?.onCall) continue;
       // Without data, nothing tells when the alert has ended during a stall. Nor does a backfill.
-      if ((!isFromData || isBackfill) && record.sends === 0 && record.failure === undefined) continue;
+      if ((!isFromData || isBackfill) && record.sends === 0 && record.failure === undefined)
+        continue;
       if (leavesAtMs(context, record, handler) + TIMER_TOLERANCE_MS < endMsOf(record))
         for (const one of [record, ...lineOf(context, record)])
           summarizeLate(context, one, [firing]);

@@ -31,7 +31,8 @@ export function reportOutdatedRequest(context: DeliveryContext, record: LogRecor
     ...resendOf(record, event, "event", false),
     unsureAfter: { ms: endedMs, ns: 0 },
   };
-  ownership.resend({ ...event, resend }, log.key, state.time);
+  // With the key of this member's ordinary resend, the owners would drop this one as a duplicate.
+  ownership.resend({ ...event, resend }, log.key, { ...state.time, ms: state.time.ms + 1 });
 }
 
 /** The data time at which the alert fired or resolved. */

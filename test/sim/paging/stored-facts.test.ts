@@ -174,6 +174,26 @@ test.each([
   ],
 ])("%s", async (_, story, pages) => expect(await pagesOf(story)).toBe(pages));
 
+test("the recovery for a failing address that was corrected backs off", async () => {
+  using site = new Site(TUTORIAL);
+  const saveAddress = (n) => {
+    const ways = [{ kind: "ntfy", options: { topic: `ben-${n}` } }];
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id: "ben", zone: "UTC", ways }));
+  };
+  saveAddress(0);
+  await site.begin();
+  const body = { person: "ben", message: "alpha is 97", user: "olga" };
+  const { event, topic } = JSON.parse(await site.request("oncall/pages", body));
+  await site.until(10);
+  site.broken.add("ben");
+  await site.request("alerts/ends", { alerts: [{ topic, event }], user: "olga" });
+  await site.until(20);
+  saveAddress(1);
+  const before = site.requests.length;
+  await site.until(320);
+  expect(site.requests.length - before).toBeWithin(1, 20);
+});
+
 /** Each receiver pages the rota ops for the alert alpha. */
 async function escalating(members, receivers) {
   const site = new Site({ ...TUTORIAL, members, owners: members });
