@@ -61,9 +61,17 @@ beforeAll(async () => {
   await api("POST users", { name: "eva", password: "password", type: "admin" }, "");
   for (const id of ["anna", "ben"]) await savePerson(id);
   await savePerson("wanda", "wanda", { levels: ["WARNING"] });
+  const date = (days) => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
+  await api("PUT people/otto", {
+    zone: "UTC",
+    ways: [{ kind: "ntfy", options: { topic: "otto" } }],
+    away: [`${date(-2)}/${date(2)}`],
+  });
   const day = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3).toLowerCase();
   await saveRota("closed", ["ben"], { hours: `${day} 01:00-02:00` });
   await saveRota("main", ["anna", "ben"]);
+  await saveRota("empty", ["otto"]);
+  await saveRota("daytime", ["ben"], { hours: `${day} 01:00-02:00`, rest: "empty" });
   await saveRota("minor", ["wanda"]);
   await saveRota("relieved", ["wanda", "anna"]);
   const hook = (...paths) => `webhook_configs: [${paths.map((path) => `{url: '${url}${path}'}`)}]`;
@@ -77,6 +85,8 @@ beforeAll(async () => {
     refusing: hook("refuse"),
     spare: hook("refuse", "spare"),
     both: `${rota("closed")}, ${hook("both")}`,
+    empty: `${rota("empty")}, ${hook("empty")}`,
+    daytime: rota("daytime"),
   });
   const text = `route: {receiver: main, group_by: [alertname], group_wait: 0s, routes: [
 ${receivers.map(([name]) => `  {matchers: [to = ${name}], receiver: ${name}}`).join(",\n")}]}
@@ -89,13 +99,17 @@ receivers:\n${receivers.map(([name, body]) => `- {name: ${name}, ${body}}`).join
 
 afterAll(() => stack.disposeAsync());
 
-test("the report lists each critical alert that reached nobody", async () => {
+test("the report lists an alert in a rota's gap, and a critical alert that no receiver got", async () => {
   await post("Waits", "closed", "warning");
+  await post("To-empty", "empty", "warning");
+  await post("To-daytime", "daytime");
   for (const to of ["both", "spare", "relieved", "closed", "minor", "missing", "refusing"])
     await post(`To-${to}`, to);
-  for (const to of ["both", "spare", "relieved"]) await requestWith(`To-${to}`);
-  await until("the rows", async () => (await report()).includes("4 alerts did not reach anyone"));
+  for (const to of ["both", "spare", "relieved", "empty"]) await requestWith(`To-${to}`);
+  await until("the rows", async () => (await report()).includes("6 alerts paged nobody"));
   const text = await report();
+  expect(text).toMatch(/To-empty.*\n +nobody was on call for empty;/);
+  expect(text).toMatch(/To-daytime.*\n +nobody was on call for daytime;/);
   expect(text).toMatch(/To-closed.*\n +nobody was on call for closed;/);
   expect(text).toMatch(/To-missing.*\n +nobody was on call for missing;/);
   expect(text).toMatch(/To-minor.*\n +did not reach wanda;/);

@@ -117,7 +117,7 @@ test("a page that did not arrive is not listed in CSV, and woke nobody", () => {
   expect(csv.split("\r\n")[1].split(",")[5]).toBe("ben");
   const wakes = [wake("a", { notices: [missed] })];
   expect(summaryOf({ people, wakes, members: [], others: 0, zone: "UTC" })).toEqual({
-    title: "1 alert did not reach anyone",
+    title: "1 alert paged nobody",
     lead: "",
   });
 });

@@ -50,7 +50,7 @@ export function summaryOf(report: Report): Summary {
     ({ notices }) => (delivered(notices).length > 0 ? "day" : "missed"),
   );
   const byDay = day.length === 0 ? [] : [`${countText(day)} notified people during the day.`];
-  const unreached = `${countText(missed)} did not reach anyone`;
+  const unreached = `${countText(missed)} paged nobody`;
   if (night.length === 0) {
     const rest = others === 0 ? [] : [`${many(others, "alert")} went to channels only.`];
     const { lastMs } = report;

@@ -7,10 +7,11 @@ import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import type { Span } from "../person.ts";
 import { dutyAt, type ScheduleRecords } from "../schedule.ts";
-import { isLeftOut, shiftsBetween } from "../shifts.ts";
+import { shiftsBetween } from "../shifts.ts";
 import { GAP_CAUSE, NO_METHOD_CAUSE } from "./interruptions.ts";
 
 export interface Gap extends Span {
+  readonly rota: string;
   /** Empty for all. Outside a rota's hours, the less severe alerts are meant to wait. */
   readonly levels: readonly Level[];
 }
@@ -22,29 +23,24 @@ export interface GapRecords {
   rotaOf(topic: string, handler: string): string | undefined;
 }
 
-export function gapsIn(
-  { schedule, unreachable }: GapRecords,
-  rota: string,
-  span: Span,
-): readonly Gap[] {
-  return shiftsBetween(schedule, rota, span).flatMap((shift): Gap | [] => {
-    const { from, until, who } = shift;
-    if (shift.rota !== rota || (who !== undefined && !unreachable.has(who))) return [];
-    return { from, until, levels: who === undefined && !isLeftOut(rota, shift) ? [] : [CRITICAL] };
+export function gapsIn(records: GapRecords, rota: string, span: Span): readonly Gap[] {
+  return shiftsBetween(records.schedule, rota, span).flatMap(({ from, turnOf, until, who }) => {
+    if (who !== undefined && !records.unreachable.has(who)) return [];
+    const isUncovered = who === undefined && turnOf !== undefined;
+    return { rota, from, until, levels: isUncovered ? [] : [CRITICAL] };
   });
 }
 
 /** An alert that reaches an empty rota is stopped at each of its people, as they are not on call. */
 export function gapPageOf(
   { ends, id, level, time, topic }: HistoryEvent,
-  { levels }: Gap,
+  { levels, rota }: Gap,
   { rotaOf, schedule, unreachable }: GapRecords,
 ): Action | undefined {
   // Another receiver may be meant to cover the hours that a rota leaves out.
   const isCovered = levels.length > 0 && ends.some(({ verdict }) => verdict === "sent");
   for (const { atMs, handler, stage } of level === OK || isCovered ? [] : ends) {
-    const rota = rotaOf(topic, handler);
-    if (rota === undefined) continue;
+    if (rotaOf(topic, handler) !== rota) continue;
     const { line } = dutyAt(schedule, rota, atMs);
     const who = contactOf(handler)?.who ?? "";
     // A rota that does not exist has no people to stop at.

@@ -385,7 +385,7 @@ url = "${receiverUrl}"
       (await api("GET oncall/report?rota=empty")).text.includes("nobody was on call for empty"),
     );
     const page = await open("morning?past=week&rota=empty");
-    await see(page, "1 alert did not reach anyone");
+    await see(page, "1 alert paged nobody");
     expect(await page.locator(".night li").allInnerTexts()).toEqual([
       expect.stringMatching(/Unheard.*Nobody was reached/s),
     ]);

@@ -358,7 +358,7 @@ test("an incident whose pages were all rejected is in the report", async () => {
   fake.answer = async () => ({ kind: "failed", error: "403" });
   await raise(CRITICAL);
   const { incidents, text, title } = await report();
-  expect(title).toBe("1 alert did not reach anyone");
+  expect(title).toBe("1 alert paged nobody");
   expect(incidents).toMatchObject([{ notified: [], had: "not acknowledged" }]);
   expect(text).toContain("did not reach Alex");
 });
