@@ -82,8 +82,9 @@ export class TumblingWindow extends ForwardingNode {
 
   override point(group: Group, point: Point): void {
     const { timeMs, timeNs } = point;
+    const lagsBehind = this.#spans.lagsBehind(group, point.series);
     let span = this.#spans.at(group, timeMs, point.series);
-    if (span === undefined && this.#options.align && point.series.oldSinceMs !== undefined) {
+    if (span === undefined && this.#options.align && lagsBehind) {
       // After a clock was set back, a partial window would give a false count or sum.
       const start = this.#nextAfter(timeMs, timeNs);
       this.#open(group, point.series.name, start.ms, start.ns).latestMs = timeMs;

@@ -186,11 +186,12 @@ class TimeWindow extends ForwardingNode {
 
   override point(group: Group, point: Point): void {
     const { timeMs, timeNs } = point;
-    const { name, oldSinceMs } = point.series;
-    let span = this.#spans.at(group, timeMs, point.series);
+    const { series } = point;
     // After a clock was set back, a partial window would give a false count or sum.
-    if (span === undefined)
-      span = this.#open(group, name, timeMs, timeNs, oldSinceMs !== undefined);
+    const mustFill = this.#spans.lagsBehind(group, series);
+    const span =
+      this.#spans.at(group, timeMs, series) ??
+      this.#open(group, series.name, timeMs, timeNs, mustFill);
     this.#held.add(1);
     if (isOldPoint(point, this.#services))
       span.hasOldPoints ||= timeMs < addDuration(span.nextMs, span.nextNs, this.#minusPeriod).ms;

@@ -102,6 +102,11 @@ export class TimedState<S extends Timed> {
     return this.#step(group, state, ms, series);
   }
 
+  /** Call it before `at`. If that then returns no state, the point's sender has set its clock back. */
+  lagsBehind(group: Group, series: Series): boolean {
+    return series.oldSinceMs !== undefined && this.#states.get(group) !== undefined;
+  }
+
   /** Like `at`. A barrier can have the server's time, so an earlier one proves nothing. */
   atBarrier(group: Group, ms: number): S | undefined {
     const state = this.#states.get(group);

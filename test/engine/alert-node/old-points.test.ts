@@ -241,6 +241,20 @@ describe("a correct sender", () => {
     expect(sender.levels).toBe(before);
   });
 
+  test.each(["period(600s).every(10s)", "period(20s).every(20s).align()"])(
+    "loses no point of an incident whose window with %s opens after a clock step",
+    async (window) => {
+      const high = `(lambda: "v" > 90)`;
+      const nodes = `|stateDuration${high}|where${high}|window().${window}|max('v').as('v')`;
+      const sender = new Sender(alert(nodes));
+      await sender.report(40, 3);
+      await sender.report(40, 2, { offsetS: -3_600 });
+      await sender.report(97, 1, { offsetS: -3_600 });
+      await sender.report(40, 3, { offsetS: -3_600 });
+      expect(sender.levels).toBe("CRITICAL");
+    },
+  );
+
   test("recovers and fires again although a second sender of its series is hours behind", async () => {
     const sender = new Sender(alert("|window().period(30s).every(10s)|mean('v').as('v')"));
     for (const value of [97, 40, 97].flatMap((one) => Array(15).fill(one))) {
