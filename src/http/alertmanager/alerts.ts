@@ -67,11 +67,14 @@ export async function selectAlerts(
     const all = routing.destinationsOf(found);
     const destinations = all.filter(isWanted);
     if (destinations.length === 0) continue;
-    const labels = routed?.[RESERVED_LABELS.id] ? promLabelsOf(routed) : labelsOf(found);
+    const shown = routed?.[RESERVED_LABELS.id] ? promLabelsOf(routed) : undefined;
+    const labels = shown ?? labelsOf(found, copyOfLabels(found.topic, found.state));
+    // Clients store fingerprints, so the derived `alertname` and `severity` do not change them.
+    const fingerprint = fingerprintOf(shown ?? labelsOf(found, matchable.tags));
     const inhibitedBy = source ? [fingerprintOf(promLabelsOf(source.labels))] : [];
     const postedMs = services.receivedAlerts.endsMs(found) ?? 0;
     const endsMs = postedMs > now.ms ? postedMs : now.ms + ENDS_AHEAD_MS;
-    const context = { labels, silencedBy, inhibitedBy, destinations: all, endsMs };
+    const context = { labels, fingerprint, silencedBy, inhibitedBy, destinations: all, endsMs };
     const alert = alertJson(found, context);
     selected.push({ alert, labels, destinations });
   }
@@ -119,9 +122,9 @@ function receiverTest(pattern: string): (destination: Destination) => boolean {
 }
 
 /** Tags identify only an alert from Prometheus, so any other also gets the reserved labels. */
-function labelsOf({ topic, state }: ListedAlert): Labels {
+function labelsOf({ topic, state }: ListedAlert, tags: Labels): Labels {
   const { id, level } = state;
-  const labels = promLabelsOf(copyOfLabels(topic, state));
+  const labels = promLabelsOf(tags);
   if (isFromPrometheus(topic, state) && Object.keys(labels).length > 0) return labels;
   return sorted({
     ...labels,
@@ -133,6 +136,7 @@ function labelsOf({ topic, state }: ListedAlert): Labels {
 
 interface AlertContext {
   readonly labels: Labels;
+  readonly fingerprint: string;
   readonly silencedBy: readonly string[];
   readonly inhibitedBy: readonly string[];
   readonly destinations: readonly Destination[];
@@ -141,7 +145,7 @@ interface AlertContext {
 
 function alertJson(
   { topic, state }: ListedAlert,
-  { labels, silencedBy, inhibitedBy, destinations, endsMs }: AlertContext,
+  { labels, fingerprint, silencedBy, inhibitedBy, destinations, endsMs }: AlertContext,
 ): Sent<AlertmanagerAlert> {
   const { generatorURL, ...annotations } = alertView(topic, state).annotations;
   const raised = dataTimeOf(state);
@@ -150,7 +154,7 @@ function alertJson(
   return {
     labels,
     annotations,
-    fingerprint: fingerprintOf(labels),
+    fingerprint,
     receivers: destinations.map(({ receiver }) => ({ name: receiver })),
     startsAt: formatTime(starts.ms, starts.ns),
     updatedAt: formatTime(updated.ms, updated.ns),

@@ -131,6 +131,13 @@ describe("alerts", () => {
     expect(alert).toMatchObject({ generatorURL, updatedAt: at("12:26:40") });
   });
 
+  test("the fingerprint of a script's alert leaves out the labels that the API derives", async () => {
+    const [{ fingerprint, labels }] = await (await open()).get("alerts?filter=kapacitor_topic=cpu");
+    const { alertname, severity, ...own } = labels;
+    expect([alertname, severity]).toEqual([expect.any(String), "critical"]);
+    expect(fingerprint).toBe(fingerprintOf(own));
+  });
+
   test("the fingerprint is FNV-1a of the sorted labels", () => {
     let hash = 0xcbf29ce484222325n;
     for (const text of ["a", "é", "job", "node"])
