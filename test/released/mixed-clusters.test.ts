@@ -1,7 +1,7 @@
 /** Members of the last release and current ones form one cluster. The steps follow the manual. */
 
 import { expect, test } from "bun:test";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { LoadFeed, outcomeOf } from "#scripts/benches/load-feed.ts";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
@@ -9,17 +9,9 @@ import { BINARY, type Member } from "#scripts/lab/lab.ts";
 import { COPY_SUFFIX } from "#storage/upgrade/upgrade.ts";
 import { until } from "#test/support/until.ts";
 import { LAST_RELEASE, launcherOf } from "./releases.ts";
+import { rollBack, upgrade } from "./rolling.ts";
 
 const ALERTS_PER_STEP = 30;
-
-/** Returns the first code span with this prefix in a section of the manual. */
-function printed(page: string, heading: string, prefix: string): string {
-  const sections = readFileSync(`docs/${page}.md`, "utf8").split("\n## ");
-  const section = sections.find((text) => text.startsWith(`${heading}\n`));
-  const span = section?.split("`").find((text) => text.startsWith(prefix));
-  if (span === undefined) throw new Error(`"${heading}" in ${page}.md does not mention ${prefix}`);
-  return span;
-}
 
 test("no alert is lost in a rolling upgrade, a rollback from the copy and a second upgrade", async () => {
   const released = await launcherOf(LAST_RELEASE);
@@ -27,15 +19,6 @@ test("no alert is lost in a rolling upgrade, a rollback from the copy and a seco
   const members = cluster.members.map(({ process }) => process);
   const feed = new LoadFeed(cluster, { alerts: 20_000, perSecond: 20, name: "a" });
   const moreAlerts = () => feed.reached(feed.written.size + ALERTS_PER_STEP);
-  const ready = printed("cluster", "Rolling upgrades", "/-/");
-  const restart = async (member: Member, launch: readonly string[], meanwhile = ":") => {
-    expect(await member.kill("SIGTERM")).toBe(0);
-    await Bun.$`sh -ec ${meanwhile}`.cwd(member.directory);
-    member.launch = launch;
-    await member.start();
-    await until(`${member.name} is ready`, async () => (await fetch(member.url + ready)).ok);
-    await moreAlerts();
-  };
   const firingOn = async ({ url }: Member) => {
     const response = await fetch(`${url}/kapacitor/v1/alerts/events?min-level=CRITICAL`);
     const { events } = await response.json();
@@ -43,16 +26,16 @@ test("no alert is lost in a rolling upgrade, a rollback from the copy and a seco
   };
   try {
     await moreAlerts();
-    for (const member of members) await restart(member, []);
+    for (const member of members) await upgrade(member).then(moreAlerts);
     await until("doctor finds no problem", async () => {
       const output = await Bun.$`${BINARY} doctor -url ${members[0].url} 2>&1`.nothrow().text();
       return output.includes("no problems") || output;
     });
     // The first member has the oldest copy.
-    await restart(members[0], released, printed("upgrading", "Rollback", "mv "));
+    await rollBack(members[0], released).then(moreAlerts);
     const known = await firingOn(members[1]);
     await until("the member has caught up", async () => (await firingOn(members[0])) >= known);
-    await restart(members[0], []);
+    await upgrade(members[0]).then(moreAlerts);
     expect(existsSync(join(members[0].directory, `kapacitor.db${COPY_SUFFIX}`))).toBe(true);
     feed.stop();
     const { lost, repeats, alerts } = await outcomeOf(cluster, feed, { quietMs: 1_000 });

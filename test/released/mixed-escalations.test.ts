@@ -1,17 +1,51 @@
-/** Escalations continue while the members of the last release are upgraded one at a time. */
+/** Escalations continue while the members of the last release are upgraded, and one is rolled back. */
 
 import { expect, test } from "bun:test";
-import { point, TestCluster } from "#scripts/lab/cluster-lab.ts";
+import { BASE_SECONDS, point, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { Webhook } from "#scripts/lab/lab.ts";
+import { RealKafka, realKafkaMissing } from "#scripts/lab/real-kafka.ts";
 import { until } from "#test/support/until.ts";
 import { LAST_RELEASE, launcherOf } from "./releases.ts";
+import { rollBack, upgrade } from "./rolling.ts";
 
 const PEOPLE = ["anna", "ben", "chris"];
 const ALERTS_PER_STEP = 6;
+const PARTITIONS = 6;
 
-test("a rolling upgrade during escalations loses no page, and repeats each at most once", async () => {
+test("with direct writes, no page is lost, and each is repeated at most once", () =>
+  escalateThroughUpgrade("", (cluster, line) => cluster.write(line)));
+
+test.skipIf(realKafkaMissing() !== undefined)(
+  "with Kafka, no page is lost, and each is repeated at most once",
+  async () => {
+    const kafka = await RealKafka.start({
+      brokers: 1,
+      properties: "group.initial.rebalance.delay.ms=0",
+    });
+    const producer = kafka.partitionedProducer();
+    const input = `[[kafka-input]]
+  enabled = true
+  brokers = ${JSON.stringify(kafka.addresses())}
+  topics = ["telegraf"]
+  database = "telegraf"
+  retention-policy = "autogen"
+  begin = "oldest"`;
+    try {
+      await kafka.createTopic("telegraf", PARTITIONS);
+      await producer.connect();
+      await escalateThroughUpgrade(input, (_, value, host) =>
+        producer.send({ topic: "telegraf", messages: [{ partition: host % PARTITIONS, value }] }),
+      );
+    } finally {
+      await producer.disconnect();
+      await kafka.close();
+    }
+  },
+);
+
+async function escalateThroughUpgrade(sections: string, send) {
   const released = await launcherOf(LAST_RELEASE);
-  const cluster = await TestCluster.open({ launch: () => released, alert: "" });
+  const cluster = await TestCluster.open({ launch: () => released, alert: "", sections });
   const members = cluster.members.map(({ process }) => process);
   const phones = PEOPLE.flatMap((person) =>
     ["0s", "3s"].map((after) => ({ person, after, hook: new Webhook("127.0.0.1") })),
@@ -22,11 +56,15 @@ test("a rolling upgrade during escalations loses no page, and repeats each at mo
     if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
   };
   const hosts = [];
+  const report = (host, level) => {
+    const second = Math.floor(Date.now() / 1_000) - BASE_SECONDS;
+    return send(cluster, point(host, level, second), hosts.indexOf(host));
+  };
   /** Starts alerts, so that each step of the escalation is due for one of them at any time. */
   const fire = async () => {
     for (let i = 0; i < ALERTS_PER_STEP; i++) {
       hosts.push(`h${hosts.length}`);
-      await cluster.write(point(hosts.at(-1), "CRITICAL", 0));
+      await report(hosts.at(-1), "CRITICAL");
       await Bun.sleep(2_000);
     }
   };
@@ -57,19 +95,14 @@ test("a rolling upgrade during escalations loses no page, and repeats each at mo
     await create("POST", "alerts/topics/t/handlers", { id: "page", kind: "oncall", options });
     await cluster.settled();
     await fire();
-    for (const member of members) {
-      expect(await member.kill("SIGTERM")).toBe(0);
-      member.launch = [];
-      await member.start();
-      await until(`${member.name} is ready`, async () => (await fetch(`${member.url}/-/ready`)).ok);
-      await fire();
-    }
+    for (const member of members) await upgrade(member).then(fire);
+    await rollBack(members[0], released).then(fire);
     await until("every page", arrival("CRITICAL"), 120_000);
-    await cluster.write(hosts.map((host) => point(host, "OK", 1)).join(""));
+    for (const host of hosts) await report(host, "OK");
     await until("every recovery", arrival("OK"), 120_000);
     expect(countsOf("CRITICAL").filter(({ count }) => count > 2)).toEqual([]);
   } finally {
     await cluster.close();
     await Promise.all(phones.map(({ hook }) => hook.close()));
   }
-});
+}
