@@ -87,8 +87,6 @@ export interface NodeContext {
   readonly input: EdgeType;
   /** Where the node's output goes; every child receives every message. */
   readonly out: NodeInput;
-  /** Sends only to the first child. Used by `trickle`. */
-  readonly firstOut: NodeInput;
   /** The names of the parents, in link order. */
   readonly parents: readonly string[];
   /**

@@ -2,7 +2,7 @@
  * Turns batches back into a stream: each point of a batch becomes a point of its own.
  *
  * Points take the batch's measurement and group, keep their tags and time, and lose database and
- * retention policy. Only the first child gets them, as in upstream.
+ * retention policy.
  */
 
 import type { Group } from "#model/group.ts";
@@ -43,7 +43,7 @@ class Trickle extends ForwardingNode {
   #name = "";
 
   constructor(context: NodeContext) {
-    super(context.firstOut);
+    super(context.out);
     this.#series = new SeriesMemo(context.seriesSlot());
   }
 

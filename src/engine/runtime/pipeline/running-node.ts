@@ -210,10 +210,6 @@ export class RunningNode implements NodeContext {
 
   // The following members are for the node's own code (`NodeContext`).
 
-  get firstOut(): NodeInput {
-    return this.outEdges[0] ?? this.out;
-  }
-
   get task(): RunningTask {
     return this.#host.task;
   }
@@ -466,7 +462,7 @@ export class RunningNode implements NodeContext {
   }
 
   sendBatch(batch: OutgoingBatch): Promise<void> {
-    const sent = this.#host.gate.send(this.inEdges[0] ?? this.firstOut, batch);
+    const sent = this.#host.gate.send(this.inEdges[0] ?? this.outEdges[0] ?? this.out, batch);
     return sent.then(() => this.services.udfs.caughtUp());
   }
 
