@@ -12,6 +12,7 @@ import { command, verb } from "../command.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
 import { CALENDAR_ARGS, showCalendar } from "../oncall/calendar.ts";
 import { HOLIDAYS_ARGS, importHolidays } from "../oncall/holidays.ts";
+import { PERSON_FLAG } from "../oncall/own-person.ts";
 import { PAGE_ARGS, sendPage } from "../oncall/page.ts";
 import { AWAY_ARGS, changeTimeOff } from "../oncall/time-off.ts";
 import { printWarning } from "../output/messages.ts";
@@ -29,6 +30,7 @@ const SWAP_ARGS = {
 
 const TAKE_ARGS = {
   ...SWAP_ARGS,
+  user: PERSON_FLAG,
   "keep-alerts": boolean("Leave acknowledged alerts with the previous person on call."),
   yes: boolean("On a terminal, do not ask before taking over open incidents."),
 };
