@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { openApiDocument } from "#api/openapi.ts";
 import { API_LEVEL } from "#daemon/process/version.ts";
-import { anchored, code, table } from "./markdown.ts";
+import { anchored, code } from "./markdown.ts";
 
 const DOCUMENT = "docs/openapi.json";
 
@@ -16,26 +16,18 @@ export function generateOpenApi(write: boolean): readonly string[] {
 }
 
 export function apiIndex(): string {
-  const { tags, paths, components } = openApiDocument("");
+  const { tags, paths } = openApiDocument("");
   const sections = tags.flatMap(({ name }) => {
-    const rows = Object.entries(paths).flatMap(([path, methods]) =>
+    const lines = Object.entries(paths).flatMap(([path, methods]) =>
       Object.entries(methods)
         .filter(([, operation]) => operation.tags.includes(name))
-        .map(([method, { operationId }]) => {
+        .map(([method]) => {
           const title = `${method.toUpperCase()} ${path.replace("/kapacitor/v1/", "/")}`;
-          return [anchored(title, code(title)), code(operationId)];
+          return `- ${anchored(title, code(title))}`;
         }),
     );
     // Without the suffix, `kapacitor help` would show these sections in place of the guides.
-    return [`## ${name} API`, table(["Operation", "Operation ID"], rows)];
+    return [`## ${name} API`, lines.join("\n")];
   });
-  const schemas = Object.keys(components.schemas)
-    .toSorted()
-    .map((name) => anchored(`${name} schema`, code(name)));
-  return [
-    ...sections,
-    "## Schemas",
-    "A running server shows the fields of these schemas at `/kapacitor/v1/docs`.",
-    schemas.join(",\n"),
-  ].join("\n\n");
+  return sections.join("\n\n");
 }

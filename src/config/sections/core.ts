@@ -69,7 +69,7 @@ export const alert = defineSection({
       doc: "Raise a health alert when a task has received no data for this long. The same limit applies to each database that a task reads. 0 disables the check.",
     }),
     "silent-after-min": duration(15 * MINUTE, {
-      doc: "Minimum time without data before a rule is reported as having lost its data. Kapacitor waits longer for data that normally has long gaps. For example, if gaps of one hour are normal, Kapacitor waits three hours. If `silent-after` is set, it is used instead of this key.",
+      doc: "Minimum time without data before a rule is reported as having lost its data. Kapacitor waits longer for data that normally has long gaps. If `silent-after` is set, it is used instead of this key.",
     }),
     "disk-free-min": text("256m", {
       numbers: true,
