@@ -12,6 +12,7 @@ describe("reading", () => {
     ["UTF-8", utf8(TEXT)],
     ["with a mark", utf8(`\ufeff${TEXT}`)],
     ["line ends of Windows", utf8(TEXT.replaceAll("\n", "\r\n"))],
+    ["carriage returns alone", utf8(TEXT.replaceAll("\n", "\r"))],
     ["UTF-16 as PowerShell writes it", utf16(`\ufeff${TEXT}`.replaceAll("\n", "\r\n"))],
     ["UTF-16, big end first", utf16(`\ufeff${TEXT}`).swap16()],
   ])("%s is the same text", (_name, bytes) => {
