@@ -4,6 +4,7 @@
  * All members get the same results, because these depend only on replicated records and the time.
  */
 
+import type { EscalationChain } from "#alert/escalation/escalation-policy.ts";
 import type { Level } from "#alert/level.ts";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
 
@@ -45,6 +46,7 @@ export interface PolicyUse extends Omit<RotaUse, "rota"> {
 export interface Escalation extends PolicyUse {
   /** The IDs of the handlers other than rotas that follow the steps. */
   readonly fallbacks: readonly string[];
+  readonly chain: Pick<EscalationChain, "orderAt">;
 }
 
 /** A rota's escalation order. Times are wall-clock ms. */

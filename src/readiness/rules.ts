@@ -53,7 +53,7 @@ export async function reportRules(
   const notes: (Note & AlertOrigin)[] = [];
   const severities: UsedSeverity[] = [...postedSeverities(firing)];
   const add = async (
-    { kind, name, samples, severity, title, doubt, unmet }: Sampled,
+    { kind, name, samples, severity, title, unmet }: Sampled,
     isDisabled = false,
   ): Promise<void> => {
     const all = await slice.map(samples, (sample) => ({
@@ -76,13 +76,11 @@ export async function reportRules(
       woken: [...new Set(all.flatMap(({ wakes, woken }) => (wakes === "yes" && woken) || []))],
       ...(kind === "rule" && { data: isDisabled ? "disabled" : "not-checked" }),
     };
-    const isInDoubt = doubt !== undefined && !isDisabled;
-    rules.push(isInDoubt ? inDoubt(rule, doubt) : rule);
-    const text = doubt ?? unmet;
-    if (text !== undefined && !isDisabled) {
+    rules.push(rule);
+    if (unmet !== undefined && !isDisabled) {
       const advice =
         "check the spelling; if it appears only in an outage, add .optionalInput() to the alert";
-      notes.push({ kind, name, advice, text, isInformation: !isInDoubt });
+      notes.push({ kind, name, advice, text: unmet, isInformation: true });
     }
     const ownNotes = new Map(all.flatMap((one) => one.notes ?? []).map((one) => [one.text, one]));
     for (const note of ownNotes.values()) notes.push({ ...note, kind, name });
@@ -136,14 +134,11 @@ async function withInputs(
     if (input === undefined) return given;
     const { reason, state = "unknown" } = input;
     if (state === "working") return { ...given, data: state };
-    return inDoubt({ ...given, data: state, "data-reason": reason }, reason);
+    const rule: ReadinessRule = { ...given, data: state, "data-reason": reason };
+    if (rule.wakes !== "yes") return rule;
+    const doubt = `the rule may not be able to fire: ${reason}`;
+    return { ...rule, wakes: "unknown", results: [doubt, ...rule.results] };
   });
-}
-
-function inDoubt(rule: ReadinessRule, reason: string): ReadinessRule {
-  if (rule.wakes !== "yes") return rule;
-  const doubt = `the rule may not be able to fire: ${reason}`;
-  return { ...rule, wakes: "unknown", results: [doubt, ...rule.results] };
 }
 
 function rankOf({ wakes }: Pick<ReadinessRule, "wakes">): number {

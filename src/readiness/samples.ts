@@ -37,9 +37,7 @@ export interface Sampled extends AlertOrigin {
   /** The `severity` label of a Prometheus rule that only warns. */
   readonly severity?: string | undefined;
   readonly title?: RuleTitle | undefined;
-  /** Why a critical condition cannot hold for the series received so far. */
-  readonly doubt?: string | undefined;
-  /** A tag value that a critical condition needs, and that no series has had so far. */
+  /** A name or a tag value that a critical condition needs, and that no series has had so far. */
   readonly unmet?: string | undefined;
 }
 
@@ -85,10 +83,9 @@ export function sampleRule(
     .map(({ node }) => levelConditions(node, "crit"))
     .some((all) => tagTestsOf(all).length > 0 || all.flatMap(referencesOf).length > 1);
   const inputs = needsCheck ? alertInputs(task, received, deps.language) : [];
-  const [doubt] = inputs.flatMap(({ unknownCritical }) => unknownCritical ?? []);
   const [unmet] = inputs.flatMap(({ unmetCritical }) => unmetCritical ?? []);
   const title = ruleTitleOf(targets[0]?.node);
-  return { kind: "rule", name: task.id, samples, severity, title, doubt, unmet };
+  return { kind: "rule", name: task.id, samples, severity, title, unmet };
 }
 
 export function sampleCheckIns({ checkIns, receivedAlerts }: ReadinessDeps): readonly Sampled[] {

@@ -1,13 +1,15 @@
 /** Decides whether the recipients of a critical alert wake somebody, at all times of the coming week. */
 
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
-import { methodName, recipientName } from "#alert/handlers/receiver-name.ts";
+import { contactOf, methodName, recipientName } from "#alert/handlers/receiver-name.ts";
 import type { Recipient, Sender } from "#alert/handlers/recipient.ts";
+import { CRITICAL } from "#alert/level.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { INTEGRATION_KIND, serviceEntryOf } from "#alertmanager/integration.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
 import type { ReadinessPlace } from "#api/readiness.ts";
+import { type MethodFacts, NO_RECORD, planPages } from "#delivery/escalation/planned-pages.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import {
@@ -21,9 +23,8 @@ import {
 import { formatDuration } from "#lib/formats/readable.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Escalation } from "#oncall/directory.ts";
-import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
 import { contactMethodOf, type PersonDefinition, type Span } from "#oncall/person.ts";
-import { dutyAt, presence } from "#oncall/schedule.ts";
+import { dutyAt } from "#oncall/schedule.ts";
 import { escalationNotes, ringsOnce, turnsDuring } from "./escalations.ts";
 import { CHECKED_AHEAD_MS, USEFUL_REPEAT_MS } from "./limits.ts";
 import type { Note, Outcome } from "./outcome.ts";
@@ -44,7 +45,12 @@ interface Delay extends Pick<Period, "advice" | "place"> {
   readonly ms: number;
 }
 
-/** Leaves room for the default `group_wait` beside a delay of exactly five minutes. */
+const STEP_ADVICE = "give the first person a method that rings, or escalate sooner";
+const stepDelay = (ms: number): Delay => ({ ms, advice: STEP_ADVICE, place: { page: "oncall" } });
+
+const REFUSED: MethodFacts = { ...NO_RECORD, failure: { sinceMs: 0, isRefused: true } };
+
+/** Allows for the default `group_wait` in addition to a delay of exactly five minutes. */
 const TOTAL_DELAY_MAX_MS = WAKE_WITHIN_MS + 30_000;
 
 /** These conditions read what a made-up alert does not know. */
@@ -193,44 +199,30 @@ export class WakingPaths {
     return error === undefined ? period : failed(period, error, placeOf(handler));
   }
 
-  /** Follows the steps, which move on at once from a person who cannot be reached. */
-  #onCall({ fallbacks, steps, topic }: Escalation, ms: number, delay: Delay): Period {
+  /** Delivery plans the pages of an alert that fires at time 0, and passes over failing methods. */
+  #onCall({ chain, fallbacks, steps, topic }: Escalation, ms: number, delay: Delay): Period {
     const { oncall } = this.#deps;
-    const { directory } = oncall;
-    const { rotas } = targetsOf(steps);
-    const advice = "give the first person a method that rings, or escalate sooner";
-    const after = (stepMs: number): readonly Delay[] => [
-      delay,
-      { ms: stepMs, advice, place: { page: "oncall" } },
-    ];
-    const [all, paged, gaps]: [Period[], Set<PersonDefinition>, string[]] = [[], new Set(), []];
-    let [until, startMs] = [Number.POSITIVE_INFINITY, 0];
-    for (const { nextMs, waitMs, ...step } of steps) {
-      const duties = [
-        ...step.rotas.map((rota) => dutyAt(directory, rota, ms)),
-        ...step.people.map((who) => {
-          const { until, why } = presence(directory.person(who), ms);
-          return { until, line: why === undefined ? [who] : [], gap: `${who} is away` };
-        }),
-      ];
-      let lengthMs = 0;
-      for (const duty of duties) {
-        until = Math.min(until, duty.until);
-        if (duty.line.length === 0) gaps.push(duty.gap ?? "");
-        let turnMs = 0;
-        for (const person of duty.line.flatMap((id) => this.#people.get(id) ?? [])) {
-          if (turnMs > 0 && (nextMs === undefined || turnMs >= (waitMs ?? Infinity))) break;
-          paged.add(person);
-          const methods = this.#methodsOf(person, after(startMs + turnMs));
-          all.push(...methods);
-          if (methods.some((one) => one.isLate || one.advice === undefined))
-            turnMs += nextMs ?? FALLBACK_AFTER_MS;
-        }
-        lengthMs = Math.max(lengthMs, turnMs);
-      }
-      if (lengthMs > 0) startMs += waitMs ?? lengthMs;
+    const { people, rotas } = targetsOf(steps);
+    const { untilMs: until, ...order } = chain.orderAt(ms);
+    const methods = new Map<string, MethodFacts>();
+    for (const { handler } of order.steps.flatMap((step) => step.methods)) {
+      const { way = 0, who = "" } = contactOf(handler) ?? {};
+      const person = this.#people.get(who);
+      if (person && this.#senders.errorOfMethod(person, way)) methods.set(handler, REFUSED);
     }
-    all.push(...fallbacks.map((id) => delayed(this.#service(topic, id), after(startMs))));
+    const { pages } = planPages({ ...order, methods, level: CRITICAL, startMs: 0, nowMs: 0 });
+    const dueMs = (who: string, way = 0): number =>
+      pages.find(({ handler }) => Bun.deepEquals(contactOf(handler), { who, way }))?.atMs ??
+      Infinity;
+    // A person without a valid contact method has no page, but explains why nobody is woken.
+    const paged = order.steps.filter((step) =>
+      step.methods.every(({ handler }) => pages.some((page) => page.handler === handler)),
+    );
+    const line = [...new Set(paged.flatMap(({ person = "" }) => this.#people.get(person) ?? []))];
+    const all = [
+      ...line.flatMap((one) => this.#methodsOf(one, delay, (way) => dueMs(one.id, way))),
+      ...fallbacks.map((id) => delayed(this.#service(topic, id), [delay, stepDelay(dueMs(id))])),
+    ];
     const wakes = bestOf(all.map((one) => one.wakes));
     const names = [...new Set(all.flatMap((one) => (one.wakes === wakes ? one.text : [])))].join(
       ", ",
@@ -243,8 +235,11 @@ export class WakingPaths {
       };
     const cause = all.find(({ advice }) => advice !== undefined);
     if (cause !== undefined) return { ...cause, until };
-    const line = [...paged];
     if (line.length === 0) {
+      const gaps = [
+        ...rotas.map((rota) => dutyAt(oncall.directory, rota, ms).gap),
+        ...people.map((who) => `${who} is away`),
+      ];
       const advice = "put somebody on call then, or add a fallback";
       return { wakes, until, text: gaps.join(", and "), advice, place: { page: "oncall" } };
     }
@@ -254,7 +249,11 @@ export class WakingPaths {
   }
 
   /** Returns what each contact method for critical alerts does. A chat that cannot send is left out. */
-  #methodsOf(person: PersonDefinition, before: readonly Delay[]): readonly Period[] {
+  #methodsOf(
+    person: PersonDefinition,
+    delay: Delay,
+    dueMs: (way: number) => number,
+  ): readonly Period[] {
     const { id, name, ways } = person;
     const place = { page: "person", id } as const;
     return ways.flatMap((method, i) => {
@@ -265,7 +264,8 @@ export class WakingPaths {
       if (error !== undefined)
         return period.wakes === "no" ? [] : failed({ ...period, text }, error, place);
       const advice = "use that contact method sooner";
-      return delayed(period, [...before, { ms: contactMethodOf(method).afterMs, advice, place }]);
+      const ms = contactMethodOf(method).afterMs;
+      return delayed(period, [delay, stepDelay(dueMs(i) - ms), { ms, advice, place }]);
     });
   }
 

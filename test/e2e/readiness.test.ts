@@ -395,6 +395,9 @@ test("a tick needs one path that can send within five minutes", async () => {
   expect(await withEmil([chat], thenMain("5m"))).toBe("");
   expect(await withEmil([push("emil phone")], thenMain("15m"))).toBe("");
   expect(await withEmil([push("emil phone"), push("emil", { after: "5m" })])).toBe("");
+  // A later method is used at once in place of one that cannot send, but not after a working chat.
+  expect(await withEmil([push("emil phone"), push("emil", { after: "15m" })])).toBe("");
+  expect(await withEmil([chat, push("emil", { after: "15m" })])).toMatch(/only after 16/);
 
   const emilAfter = (delay) => `steps: [{people: [emil]}], after: ${delay}`;
   expect(await withEmil([push("emil", { after: "4m" })], emilAfter("4m"))).toMatch(
@@ -468,7 +471,7 @@ test("a receiver loses its tick when an attempt fails, until a test succeeds", a
   expect(await findings()).toBe("");
 });
 
-test("an unknown tag value in a critical condition is information, and an unknown name costs the tick", async () => {
+test("an unknown name or tag value in a critical condition is information, unless the condition fails", async () => {
   await saveRoutes();
   await write("mounts,host=db1,status=ok value=1");
   const conditions = {
@@ -477,6 +480,8 @@ test("an unknown tag value in a critical condition is information, and an unknow
     "later-host": `"host" == 'db9').optionalInput()`,
     "rare-status": `"status" == 'error')`,
     "misspelled-name": `"value" > 5 AND "stauts" == 'ok')`,
+    "outage-field": `"value" > 5 AND "errors" > 0)`,
+    "failing-name": `"vaule" > 5)`,
     "guarded-name": `"value" > 5 AND isPresent("mode") AND "mode" == 'ro')`,
     "created-name": `"value" > 5 AND "tier" == 'gold')`,
   };
@@ -488,8 +493,12 @@ test("an unknown tag value in a critical condition is information, and an unknow
   await write("mounts,host=db1,status=ok value=1");
   const { information, rules } = await readiness();
   const unticked = rules.filter(({ name, wakes }) => name in conditions && wakes !== "yes");
-  expect(unticked.map(({ name }) => name)).toEqual(["misspelled-name"]);
-  expect(unticked[0].results[0]).toContain('did you mean "status"?');
+  expect(unticked.map(({ name }) => name)).toEqual(["failing-name"]);
+  const ofNames = linesOf(information).filter((line) => line.includes(".crit() reads"));
+  expect(ofNames.sort()).toEqual([
+    expect.stringMatching(/^misspelled-name: .*did you mean "status"\?/),
+    expect.stringMatching(/^outage-field: .*reads "errors"/),
+  ]);
   expect(linesOf(information).join("\n")).toMatch(/^rare-status: .*has not had the value 'error'/m);
   expect(linesOf(information)).toContainEqual(
     expect.stringMatching(/^misspelled-host: .*has not had the value 'bd1'/),

@@ -217,6 +217,7 @@ export class OnCallHandlers {
         handler: id,
         steps: rotas.flatMap(({ steps }) => steps),
         fallbacks: last,
+        chain: defined.chain,
       };
     });
   }

@@ -33,10 +33,8 @@ export function dataAdvisories(...args: Parameters<typeof checkData>): readonly 
 export interface AlertInput {
   readonly node: NodeDefinition;
   readonly input: PointSchema | undefined;
-  /** Set if the critical condition needs a tag value that no series has. */
+  /** Set if the critical condition needs a name or a tag value that no series has had. */
   readonly unmetCritical: string | undefined;
-  /** Set if the critical condition reads a name that no series has, and that the script does not guard. */
-  readonly unknownCritical: string | undefined;
 }
 
 /** `level` is a property such as `crit`. */
@@ -106,8 +104,8 @@ class DataCheck {
       this.alertInputs.push({
         node,
         input,
-        unmetCritical: input && this.#unmet(node, "crit", input),
-        unknownCritical: input && this.#unknownCritical(node, input),
+        unmetCritical:
+          input && (this.#unknownCritical(node, input) ?? this.#unmet(node, "crit", input)),
       });
     if (input === undefined) return;
     const { method } = node.type;
