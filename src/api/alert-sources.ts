@@ -114,6 +114,7 @@ export const CheckInJob = named("CheckInJob", {
       "True if the job has never run. In that case, `last` is the time at which the job was declared.",
     ),
   ),
+  etag: optional(string("The entity tag of the job's declaration, if it has one, for `If-Match`.")),
 });
 export type CheckInJob = Static<typeof CheckInJob>;
 

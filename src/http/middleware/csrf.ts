@@ -73,11 +73,12 @@ export class CsrfGuard {
     const { headers } = response;
     headers.set("Access-Control-Allow-Origin", origin);
     headers.set("Vary", "Origin");
-    headers.set("Access-Control-Allow-Methods", "DELETE, GET, OPTIONS, POST, PATCH");
+    headers.set("Access-Control-Allow-Methods", "DELETE, GET, OPTIONS, POST, PATCH, PUT");
     headers.set(
       "Access-Control-Allow-Headers",
-      "Accept, Accept-Encoding, Authorization, Content-Length, Content-Type, X-CSRF-Token, X-HTTP-Method-Override",
+      "Accept, Accept-Encoding, Authorization, Content-Length, Content-Type, If-Match, If-None-Match, X-CSRF-Token, X-HTTP-Method-Override",
     );
+    headers.set("Access-Control-Expose-Headers", "ETag");
   }
 
   /** The request's origin, if it is neither this server nor in `allowed-origins`. */

@@ -1,9 +1,12 @@
 /** `/alerts/webhook`, `/alert-sources` and `/check-ins`: alerts from other tools and from periodic jobs. */
 
+import { currentVersions } from "#apply/history/saved-edits.ts";
+import { tagOf } from "#changes/views.ts";
+import { idOf } from "#definitions/definition.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
 import { runtimeAllowedMs, timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
-import { scheduleOf, stateOfJob, unfinishedRunOf } from "#posted-alerts/check-ins.ts";
+import { keyOf, scheduleOf, stateOfJob, unfinishedRunOf } from "#posted-alerts/check-ins.ts";
 import { recentRejections, rejectionRecords } from "#posted-alerts/rejections.ts";
 import { sourceRecords } from "#posted-alerts/sources/definition.ts";
 import { admitSender } from "../alertmanager/admit-sender.ts";
@@ -78,25 +81,40 @@ export const alertSources = [
     return response;
   }),
 
-  route("GET /check-ins", (_, { checkIns, clock }) => ({
-    jobs: checkIns.list().map((one) => ({
-      job: one.job,
-      instance: one.instance,
-      warning: one.warning || undefined,
-      labels: one.labels,
-      exit: one.exitCode,
-      "failed-report": one.subject,
-      last: formatTime(one.atMs, 0),
-      due: formatTime(one.dueMs, 0),
-      state: stateOfJob(one, clock.now().ms),
-      started: one.start && unfinishedRunOf(one) && formatTime(one.start.atMs, 0),
-      every: one.every,
-      schedule: one.schedule,
-      zone: one.zone,
-      awaited: one.isAwaited,
-    })),
-    ...(checkIns.declarations().length > 0 && { declared: [...checkIns.declarations()] }),
-  })),
+  route("GET /check-ins", async ({ user }, services) => {
+    const { checkIns, clock, transactions } = services;
+    const targetOf = (one: Parameters<typeof keyOf>[0]) =>
+      ({ kind: "check-in", key: keyOf(one) }) as const;
+    // The versions are read first, so that a tag is never newer than its job.
+    const versions = await currentVersions(
+      checkIns.declarations().map(targetOf),
+      transactions.services,
+    );
+    const jobs = checkIns.list().map((one) => {
+      const version = versions.get(idOf(targetOf(one)));
+      return {
+        job: one.job,
+        instance: one.instance,
+        warning: one.warning || undefined,
+        labels: one.labels,
+        exit: one.exitCode,
+        "failed-report": one.subject,
+        last: formatTime(one.atMs, 0),
+        due: formatTime(one.dueMs, 0),
+        state: stateOfJob(one, clock.now().ms),
+        started: one.start && unfinishedRunOf(one) && formatTime(one.start.atMs, 0),
+        every: one.every,
+        schedule: one.schedule,
+        zone: one.zone,
+        awaited: one.isAwaited,
+        etag: version ? `"${tagOf(user, targetOf(one), version, services)}"` : undefined,
+      };
+    });
+    return {
+      jobs,
+      ...(checkIns.declarations().length > 0 && { declared: [...checkIns.declarations()] }),
+    };
+  }),
   route("DELETE /check-ins/:job", async ({ params: { job }, query }, { checkIns }) => {
     if (!(await checkIns.delete(job, query.instance)))
       throw unknown(`unknown job: ${JSON.stringify(job)}`);

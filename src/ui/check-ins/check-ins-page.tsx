@@ -4,11 +4,10 @@ import { useEffect } from "preact/hooks";
 import type { CheckInJob } from "#api/alert-sources.ts";
 import { scheduleText, sortJobs } from "#api/check-in-text.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
-import { call } from "../api/api.ts";
+import { call, ifUnchanged } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
-import { ifAsShown } from "../changes/if-as-shown.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { formatFutureTime, formatRoughDuration, pluralize } from "../components/format.ts";
@@ -30,13 +29,10 @@ const load = async (signal: AbortSignal) =>
 const nameOf = ({ job, instance }: CheckInJob): string =>
   instance === undefined ? job : `${job} on ${instance}`;
 
-/** A job has no entity tag, so only its schedule and labels are compared before the deletion. */
-async function deleteJob(shown: CheckInJob): Promise<void> {
-  const { instance, job } = shown;
-  const read = async () =>
-    (await call("GET /check-ins")).jobs.find((one) => one.job === job && one.instance === instance);
-  await ifAsShown(shown, read, (one) => [one.every, one.schedule, one.zone, one.labels]);
-  await call("DELETE /check-ins/:job", { params: { job }, query: { instance } });
+/** A job without a tag is not declared, and must not have been declared in the meantime. */
+async function deleteJob({ etag, instance, job }: CheckInJob): Promise<void> {
+  const headers = etag === undefined ? ifUnchanged(undefined) : { "If-Match": etag };
+  await call("DELETE /check-ins/:job", { params: { job }, query: { instance }, headers });
 }
 
 export function CheckInsPage({ route }: { route: Route }) {

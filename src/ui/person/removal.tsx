@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import type { Preconditions } from "#api/client.ts";
 import type { Person } from "#api/oncall.ts";
-import { call } from "../api/api.ts";
+import { call, ifUnchanged } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { usePermits, useUserName } from "../api/user.ts";
 import { ifAsShown } from "../changes/if-as-shown.ts";
@@ -42,17 +42,22 @@ async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Pro
   const own = rotas.filter(({ people }) => people.includes(id));
   const swaps = rotas.flatMap((rota) => rota.swaps).filter(({ who }) => who === id);
   const held = acks.filter(({ user }) => user === id).length;
+  const signIns = accounts
+    .filter(({ person }) => person === id)
+    .map(async ({ name, held }): Promise<Step> => {
+      const params = { name };
+      // The users of an identity provider have no stored version.
+      const isExternal = /^(oidc|proxy):/.test(name);
+      const user = isExternal ? undefined : await call("GET /users/:name", { params, signal });
+      return {
+        text: isExternal
+          ? `${held} of ${name}. Also remove them at your identity provider, or they can sign in again.`
+          : `The user ${name}, with ${held}.`,
+        run: () => call("DELETE /users/:name", { params, headers: ifUnchanged(user) }),
+      };
+    });
   const steps: readonly (Step | false)[] = [
-    ...accounts
-      .filter(({ person }) => person === id)
-      .map(({ name, held }) => {
-        return {
-          text: /^(oidc|proxy):/.test(name)
-            ? `${held} of ${name}. Also remove them at your identity provider, or they can sign in again.`
-            : `The user ${name}, with ${held}.`,
-          run: () => call("DELETE /users/:name", { params: { name } }),
-        };
-      }),
+    ...(await Promise.all(signIns)),
     swaps.length > 0 && {
       text: `${pluralize(swaps.length, "swap")} in which they cover for others.`,
       run: () =>

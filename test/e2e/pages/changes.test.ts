@@ -233,6 +233,35 @@ describe.skipIf(missing !== undefined)(`changes ${missing ?? ""}`, () => {
     },
   );
 
+  test("a check-in is deleted only with the declaration that the page has shown", async () => {
+    const declare = (grace) =>
+      api("POST /definitions/apply", {
+        definitions: [{ kind: "check-in", path: "a.yaml", body: { job: "a", every: "1d", grace } }],
+      });
+    const jobs = async () => (await api("GET /check-ins")).jobs.map(({ job }) => job);
+    const remove = async (job, meanwhile?) => {
+      const page = await open("check-ins");
+      await click(page, `Delete ${job}`);
+      const pressed = Promise.withResolvers();
+      await page.route("**/kapacitor/**", (route) => pressed.promise.then(() => route.fallback()));
+      await meanwhile?.();
+      const sent = page.waitForResponse((one) => one.request().method() === "DELETE");
+      await page.getByRole("button", { name: /^Yes, / }).click();
+      pressed.resolve();
+      const status = (await sent).status();
+      await page.close();
+      return status;
+    };
+    for (const job of ["a", "b"]) await api(`POST /check-ins/${job}?every=1d`);
+    expect(await remove("a", () => declare("10m"))).toBe(412);
+    expect(await remove("a", () => declare("20m"))).toBe(412);
+    expect(await jobs()).toEqual(["a", "b"]);
+    // A run is no change of the definition.
+    for (const job of ["a", "b"])
+      expect(await remove(job, () => api(`POST /check-ins/${job}?every=1d`))).toBe(204);
+    expect(await jobs()).toEqual([]);
+  });
+
   test("a rota's form sets and removes its Slack user group", async () => {
     await api("PUT /people/eva", { zone: "UTC" });
     await api("PUT /rotas/db", rota);

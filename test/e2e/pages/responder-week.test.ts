@@ -276,6 +276,16 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     await press("Delete Anna");
     for (const text of ["The user anna", "1 swap", "Their shifts in main"]) await shows(text);
     await fitsThePhone("9-remove");
+    // A poll would load the new version, so requests wait until the button has been pressed.
+    const pressed = Promise.withResolvers();
+    await page.route("**/kapacitor/**", (route) => pressed.promise.then(() => route.fallback()));
+    await api("PATCH", "/users/anna", { permissions: ["read"] });
+    await press("Yes, delete");
+    pressed.resolve();
+    await shows("someone else has changed it");
+    await api("GET", "/oncall", undefined, "anna");
+    await page.reload();
+    await press("Delete Anna");
     await press("Yes, delete");
     await page.getByRole("heading", { name: "On call", exact: true }).waitFor();
     await expect(api("GET", "/oncall", undefined, "anna")).rejects.toThrow("401");
