@@ -51,6 +51,17 @@ test.each([
   expect(rebase(edit, file("a>x", "b>x"), file(...now))?.path).toEqual(path);
 });
 
+test("routes that differ only in their level are not mistaken for each other", () => {
+  const byLevel = (...levels) => ({
+    ...file(),
+    revision: String(levels),
+    routes: [...file().routes, ...levels.map((level, i) => ({ path: [i], settings: { level } }))],
+  });
+  const edit = { ...CHANGE, path: [0] };
+  expect(rebase(edit, byLevel("critical"), byLevel("warning"))).toBeUndefined();
+  expect(rebase(edit, byLevel("critical"), byLevel("warning", "critical"))?.path).toEqual([1]);
+});
+
 test("edits of different properties are merged, and those of the same one conflict", () => {
   const base = { name: "a", away: [] };
   expect(mergeEdits(base, { ...base, name: "b" }, { ...base, away: ["x"] })).toEqual({

@@ -172,18 +172,20 @@ test.each([
     await respond(t, "unack");
     await offers(root, "Acknowledge", "Silence", SNOOZE);
     // Nobody else is left to page, so the person on call is paged again.
-    if (name === "a person") {
-      await until("the second page", () => t.slack.messages.length === 2);
-      return;
-    }
-    expect([t.slack.messages, t.slack.edits.length]).toEqual([[root], 2]);
+    const isPerson = name === "a person";
+    if (isPerson) await until("the second page", () => t.slack.messages.length === 2);
+    else expect([t.slack.messages, t.slack.edits.length]).toEqual([[root], 2]);
+    const editCount = t.slack.edits.length;
     await respond(t, "ack", { duration: "3s" });
-    await until("the expiry", () => t.slack.edits.length >= 4);
+    await until(
+      "the expiry",
+      () => t.slack.edits.length >= editCount + 2 && !textOf(root).includes("Acknowledged by"),
+    );
     expect([labelsOf(root), textOf(root).includes("Acknowledged by")]).toEqual([
       ["Acknowledge", "Silence", SNOOZE],
       false,
     ]);
-    expect(t.slack.messages).toEqual([root]);
+    if (!isPerson) expect(t.slack.messages).toEqual([root]);
   },
 );
 

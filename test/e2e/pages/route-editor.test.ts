@@ -287,27 +287,33 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     ).toEqual([]);
   });
 
-  test("a route's form keeps its text when someone else changes the route's matchers", async () => {
-    await using ui = await open({});
-    const apply = (team) => {
-      const text = `route: {receiver: a, routes: [{matchers: [team=${team}]}]}\nreceivers: [{name: a}]`;
-      const definitions = [{ kind: "alertmanager", path: "a", body: { text } }];
-      return ui.api("POST /definitions/apply", { definitions }, "");
-    };
-    await apply("web");
-    await ui.go("routes");
-    await ui.press('Edit team="web"');
-    await ui.fill("Group wait", "5s");
-    // The preview must be over, or it would report the conflict before the save does.
-    await ui.page.getByRole("button", { name: "Save", exact: true }).click({ trial: true });
-    await apply("db");
-    await ui.see('team="db"');
-    await ui.press("Save");
-    await ui.see("Someone else has changed the same setting");
-    expect(await ui.page.getByLabel("Group wait").inputValue()).toBe("5s");
-    await ui.press("Show the current routes");
-    await ui.page.getByText('team="web"').first().waitFor({ state: "detached" });
-  });
+  test.each([
+    ["matchers", "matchers: [team=web]", "matchers: [team=db]", 'team="web"', 'team="db"'],
+    ["level", "level: critical", "level: warning", "critical", "warning"],
+  ])(
+    "a route's form keeps its text when someone else changes the route's %s",
+    async (_, first, second, was, now) => {
+      await using ui = await open({});
+      const apply = (route) => {
+        const text = `route: {receiver: a, routes: [{${route}}]}\nreceivers: [{name: a}]`;
+        const definitions = [{ kind: "alertmanager", path: "a", body: { text } }];
+        return ui.api("POST /definitions/apply", { definitions }, "");
+      };
+      await apply(first);
+      await ui.go("routes");
+      await ui.page.getByRole("button", { name: new RegExp(`^Edit.*${was}`, "i") }).click();
+      await ui.fill("Group wait", "5s");
+      // The preview must be over, or it would report the conflict before the save does.
+      await ui.page.getByRole("button", { name: "Save", exact: true }).click({ trial: true });
+      await apply(second);
+      await ui.page.getByRole("button", { name: new RegExp(`^Edit.*${now}`, "i") }).waitFor();
+      await ui.press("Save");
+      await ui.see("Someone else has changed the same setting");
+      expect(await ui.page.getByLabel("Group wait").inputValue()).toBe("5s");
+      await ui.press("Show the current routes");
+      await ui.page.getByText(was).filter({ visible: true }).first().waitFor({ state: "detached" });
+    },
+  );
 
   test("the first receiver warns that it replaces a global one", async () => {
     await using ui = await open({
