@@ -190,7 +190,7 @@ async function eventAbout(
   return routes.topics.sample(topic, eventOf(topic, own), isTaken);
 }
 
-/** A longer firing is judged by its end. */
+/** Of a longer firing, only the newest events are read. */
 const RECORDED_EVENTS_MAX = 100;
 
 /** Returns the highest level that a resolved alert had, or CRITICAL if the history lacks it. */

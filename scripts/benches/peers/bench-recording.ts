@@ -1,12 +1,11 @@
 /** Runs the same recording rules in Kapacitor and in vmalert, each on its own mock of Prometheus. */
 
-import { freePort } from "../../lab/lab.ts";
 import { countSeries } from "../../lab/remote-write.ts";
 import { BenchDaemon } from "../bench-daemon.ts";
 import type { Figures, Measurement } from "../bench-figures.ts";
 import { writeFiles } from "../rule-files.ts";
 import { costBeside } from "./peer-cost.ts";
-import { peerProcess } from "./peer-process.ts";
+import { startVmalert } from "./peer-process.ts";
 import { missingPeer } from "./programs.ts";
 
 const RULES = 1_000;
@@ -67,18 +66,8 @@ async function run(scale: number): Promise<Figures> {
   );
   const directory = writeFiles(ours, { "rules/records.yml": { groups } });
   await ours.command("apply", directory);
-  const theirs = peerProcess("vmalert", stack);
-  const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
-  await theirs.start({
-    args: [
-      `-rule=${directory}/rules/*.yml`,
-      `-datasource.url=${theirStore.url}`,
-      `-remoteWrite.url=${theirStore.url}`,
-      `-httpListenAddr=${address}`,
-      "-loggerLevel=ERROR",
-    ],
-    isUp: async () => (await fetch(`http://${address}/health`)).ok,
-  });
+  const output = `-remoteWrite.url=${theirStore.url}`;
+  const theirs = await startVmalert(stack, directory, theirStore.url, output);
   await Bun.sleep(WARM * seconds * 1_000);
   for (const store of [ourStore, theirStore]) store.samples = 0;
   const cost = await costBeside(ours.pid, theirs.pid, () => Bun.sleep(MEASURED * seconds * 1_000));

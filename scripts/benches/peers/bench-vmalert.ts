@@ -3,7 +3,6 @@
  * alerts to a mock of Alertmanager, whereas Kapacitor also routes them and stores their history.
  */
 
-import { freePort } from "../../lab/lab.ts";
 import { configuration } from "../alertmanager.ts";
 import { BenchDaemon } from "../bench-daemon.ts";
 import type { Figures, Measurement } from "../bench-figures.ts";
@@ -12,7 +11,7 @@ import { prometheusConfig, writeRules } from "../rule-files.ts";
 import { startPrometheus } from "../rule-source.ts";
 import { AlertSink, countSameAlerts, readGroup } from "./alert-sink.ts";
 import { costBeside } from "./peer-cost.ts";
-import { peerProcess } from "./peer-process.ts";
+import { startVmalert } from "./peer-process.ts";
 import { missingPeer } from "./programs.ts";
 
 const RULES = 5_000;
@@ -57,18 +56,8 @@ async function run({ firingEvery, measured }: Workload, scale: number): Promise<
   const applyPauseMs = await longestPauseMs(ours, async () => {
     await ours.command("apply", directory);
   });
-  const theirs = peerProcess("vmalert", stack);
-  const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
-  await theirs.start({
-    args: [
-      `-rule=${directory}/rules/*.yml`,
-      `-datasource.url=${theirSource.url}`,
-      `-notifier.url=${theirSink.url}`,
-      `-httpListenAddr=${address}`,
-      "-loggerLevel=ERROR",
-    ],
-    isUp: async () => (await fetch(`http://${address}/health`)).ok,
-  });
+  const output = `-notifier.url=${theirSink.url}`;
+  const theirs = await startVmalert(stack, directory, theirSource.url, output);
   const halfMs = (measured * seconds * 1_000) / 2;
   let [earlierMiB, laterMiB] = [0, 0];
   let cost: Figures = {};

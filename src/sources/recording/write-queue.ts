@@ -45,7 +45,7 @@ export class WriteQueue {
     return problem;
   }
 
-  /** If the buffer is full, this group's oldest samples make room. */
+  /** If the buffer is full, this group's oldest samples are dropped. */
   add(samples: Part): void {
     const { buffer } = this.#deps;
     for (let i = 0; i < samples.length; i += PROM_WRITE_SERIES_MAX)

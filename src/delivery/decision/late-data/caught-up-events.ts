@@ -97,7 +97,7 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
   const situation = new RecordSituation(context, record, log.handler);
   const { action, reason } = due(situation);
   if (situation.nowMs - (event.past?.toMs ?? Infinity) > DEFERRED_AGE_MAX_MS) return false;
-  // Until somebody has it, each person of the rota may have to stand in.
+  // Until somebody has received the summary, it may pass on to any person of the rota.
   const isInLine = action === "send" || reason === "after" || reason === "not-on-call";
   const isUnheard =
     isInLine && log.handler.escalation?.onCall && !isAcceptedByRota(context, record, event);
