@@ -333,8 +333,12 @@ function createFile(path: string, kinds: readonly AnyTableCodec[], writes: reado
       const encoded = encodeWrites(writes, (name) => known.has(name));
       const newest = new Map(encoded.map((one) => [`${one.table} ${one.key}`, one]));
       const rows = new StoredRows(database);
-      for (const { table, key, text } of newest.values())
-        if (text !== undefined) rows.insert(known.get(table) ?? { name: table }, key, text);
+      for (const [name, all] of Map.groupBy(newest.values(), ({ table }) => table)) {
+        const puts = all.flatMap(({ key, text }) =>
+          text === undefined ? [] : [[key, text] as const],
+        );
+        rows.insert(known.get(name) ?? { name }, puts);
+      }
       database.run("COMMIT");
     } finally {
       database.close(true);

@@ -56,6 +56,11 @@ export interface Table<T> {
   has(key: string): boolean;
   /** Returns the rows sorted by key in byte order. */
   entries(range?: RangeOptions): readonly (readonly [key: string, value: T])[];
+  /**
+   * Yields all rows in any order, without holding them in memory. Only tables with a layout have
+   * it, because those cannot be read in pages. Do not write to the table meanwhile.
+   */
+  scan?(): Iterable<readonly [key: string, value: T]>;
   /** Like `entries`, without reading the values. */
   keys(range?: RangeOptions): readonly string[];
   count(prefix?: string): number;

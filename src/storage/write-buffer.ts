@@ -89,6 +89,11 @@ export class WriteBuffer {
     return this.#deps.store?.table(kind).entries(range) ?? [];
   }
 
+  /** Like `stored`, for all rows in any order. See `Table.scan`. */
+  scan<T>(kind: TableCodec<T>): Iterable<readonly [string, T]> {
+    return this.#deps.store?.table(kind).scan?.() ?? this.stored(kind);
+  }
+
   /**
    * Yields the rows with a prefix in pages: those on disk by key, and then the buffered ones. A row
    * that is written meanwhile may be missed or repeated.

@@ -22,13 +22,11 @@ export class StoredTopics implements TopicStore {
 
   *load(): Iterable<LoadedState> {
     const nowMs = this.#clock.now().ms;
-    // Each read of an appended table replays all of it.
-    for (const page of this.#buffer.pages(topicEvents, "", Number.POSITIVE_INFINITY)) {
-      for (const [, { topic, state, resolvedAtMs = Number.POSITIVE_INFINITY }] of page) {
-        // The time is missing in imported rows, and wrong if the clock was set back.
-        if (state.level === OK && resolvedAtMs > nowMs) this.put(topic, state, true);
-        yield { topic, state, ageMs: Math.max(0, nowMs - resolvedAtMs) };
-      }
+    for (const [, row] of this.#buffer.scan(topicEvents)) {
+      const { topic, state, resolvedAtMs = Number.POSITIVE_INFINITY } = row;
+      // The time is missing in imported rows, and wrong if the clock was set back.
+      if (state.level === OK && resolvedAtMs > nowMs) this.put(topic, state, true);
+      yield { topic, state, ageMs: Math.max(0, nowMs - resolvedAtMs) };
     }
   }
 

@@ -55,7 +55,7 @@ test.each([1, 2, 3])("agrees with a map after every transaction, seed %d", (seed
       else expected.set(key, text);
     }
     if (length() < before) shrinks++;
-    expect(Bun.deepEquals(open().rows(), expected)).toBe(true);
+    expect(Bun.deepEquals(new Map(open().rows()), expected)).toBe(true);
   }
   expect(shrinks).toBeGreaterThan(2);
 });
@@ -71,7 +71,7 @@ test("compaction bounds the table, and reads little in each transaction", () => 
     expect(read.length).toBeLessThan(PACK_LENGTH_MAX / 2);
     expect(length()).toBeLessThan(1.5 * COMPACTION_LENGTH_MIN);
   }
-  expect(open().rows().size).toBe(7);
+  expect([...open().rows()]).toHaveLength(7);
 });
 
 test("a deletion stays in effect after compaction has dropped it", () => {
@@ -92,6 +92,6 @@ test("a deletion stays in effect after compaction has dropped it", () => {
 test("a damaged pack is reported with its table and ID", () => {
   const { database, open } = disk();
   database.run("INSERT INTO things_changes VALUES (7, 'no pack')");
-  expect(() => open().rows()).toThrow(StorageError);
-  expect(() => open().rows()).toThrow("cannot decode things_changes/7");
+  expect(() => [...open().rows()]).toThrow(StorageError);
+  expect(() => [...open().rows()]).toThrow("cannot decode things_changes/7");
 });

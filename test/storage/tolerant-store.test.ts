@@ -80,6 +80,19 @@ test.each([
   expect(keysOf(store, plain, range)).toBe(keys);
 });
 
+test("a scan yields the newest readable rows, and sets the damaged ones aside", async () => {
+  const open = await damaged(
+    "UPDATE appended_changes SET rows = iif(id = 2, 'no pack', replace(rows, '3', 'x')) WHERE id IN (2, 4)",
+  );
+  await using store = open();
+  await store.commit([put(appended, "a", 7), remove(appended, "e")]);
+  expect([...store.table(appended).scan()].sort()).toEqual([
+    ["a", 7],
+    ["c", 2],
+  ]);
+  expect(store.unreadable.unaccepted([]).toSorted()).toEqual(["appended/d", "appended_changes/2"]);
+});
+
 test.each([
   [packed, "packed_packs"],
   [appended, "appended_changes"],

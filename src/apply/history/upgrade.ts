@@ -3,6 +3,8 @@
 import { Type } from "@sinclair/typebox";
 import { sharedRecords } from "#cluster/replication/tables.ts";
 import { decoder, Text } from "#lib/decoder.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
 import type { Fields } from "#lib/shared-records.ts";
 import type { UpgradeStep } from "#storage/upgrade/step.ts";
 import { type ChangeKind, packOf, type Stored, shortHash } from "./entry.ts";
@@ -21,22 +23,31 @@ const readEdits = decoder(Type.Object({ definition: Text, edits: Type.Array(Edit
  */
 export const moveHashesToHistory: UpgradeStep = {
   version: 7,
-  run(rows) {
+  run(rows, log) {
     const all = new Map(rows.entries(sharedRecords));
+    const records = all.entries().flatMap(([key, text]) => converted(key, text, log));
     // An upgraded member may have sent its converted record already.
-    for (const row of all.entries().flatMap(([key, text]) => converted(key, text)))
-      if (!all.has(row.key)) rows.insert(sharedRecords, row.key, sharedRecords.encode(row));
+    const added = records.filter(({ key }) => !all.has(key));
+    rows.insert(
+      sharedRecords,
+      added.map((row) => [row.key, sharedRecords.encode(row)] as const),
+    );
   },
 };
 
-function converted(old: string, text: string) {
+function converted(old: string, text: string, log: Log) {
   if (!/^(route-versions|ui-edit)\//.test(old)) return [];
   try {
     const row = sharedRecords.decode(text);
+    // A tombstone.
+    if (row.value === null) return [];
     const [key, value] = (old.startsWith("ui") ? fromEdits : fromVersions)(row.value, row.at);
     return [{ ...row, key, value }];
-  } catch {
-    // A tombstone, or a damaged row.
+  } catch (error) {
+    log.error("cannot decode a stored row, continuing without it", {
+      row: `${sharedRecords.name}/${old}`,
+      err: errorMessage(error),
+    });
     return [];
   }
 }

@@ -2,23 +2,20 @@
  * An append-only layout for long-lived rows that change often, and are read only at startup.
  *
  * Each transaction appends its writes as packs, and a later write of a key replaces an earlier one.
- * There is no index, on disk or in memory, so every read replays the whole table. Compaction removes
+ * There is no index, on disk or in memory, so every read scans the whole table. Compaction removes
  * the replaced rows, a few packs per transaction.
  */
 
-import {
-  COMPACTION_GROWTH,
-  COMPACTION_LENGTH_MIN,
-  COMPACTION_SPEED,
-  PACK_LENGTH_MAX,
-  PACK_ROWS_MAX,
-} from "../limits.ts";
+import { COMPACTION_GROWTH, COMPACTION_LENGTH_MIN, COMPACTION_SPEED } from "../limits.ts";
 import {
   decodePackHead,
   encodePack,
+  isFull,
   type Layout,
+  packsOf,
   packValues,
   type Row,
+  type RowWrite,
   type Sql,
 } from "./layout.ts";
 
@@ -34,8 +31,7 @@ export class AppendedRows implements Layout {
   readonly #insert: string;
   readonly #sql: Sql;
   /** The writes of the open transaction. */
-  #keys: string[] = [];
-  #texts: (string | undefined)[] = [];
+  #writes: RowWrite[] = [];
   /** The number of writes before the current commit. */
   #begunAt = 0;
   /** The approximate total length of all packs. It is `undefined` until the first flush. */
@@ -52,32 +48,32 @@ export class AppendedRows implements Layout {
   }
 
   begin(): void {
-    this.#begunAt = this.#keys.length;
+    this.#begunAt = this.#writes.length;
   }
 
   write(key: string, text: string | undefined): void {
-    this.#keys.push(key);
-    this.#texts.push(text);
+    this.#writes.push([key, text]);
   }
 
   undo(): void {
-    this.#keys.length = this.#begunAt;
-    this.#texts.length = this.#begunAt;
+    this.#writes.length = this.#begunAt;
   }
 
   reset(): void {
-    this.#keys = [];
-    this.#texts = [];
+    this.#writes = [];
     this.#length = undefined;
     this.#compaction = undefined;
   }
 
   flush(): void {
-    if (this.#keys.length === 0) return;
+    if (this.#writes.length === 0) return;
     this.#length ??= this.#number("sum(length(rows))");
-    const appended = this.#append(this.#keys, this.#texts);
-    this.#keys = [];
-    this.#texts = [];
+    let appended = 0;
+    for (const pack of packsOf(this.#writes)) {
+      this.#sql.run(this.#insert, [pack]);
+      appended += pack.length;
+    }
+    this.#writes = [];
     this.#length += appended;
     if (this.#length >= this.#compactAt) this.#compaction ??= this.#compact();
     if (this.#compaction !== undefined) this.#budget += appended * COMPACTION_SPEED;
@@ -89,38 +85,30 @@ export class AppendedRows implements Layout {
   }
 
   get(key: string): string | undefined {
-    return this.rows().get(key);
+    return this.rows().find(([one]) => one === key)?.[1];
   }
 
-  rows(): ReadonlyMap<string, string> {
-    const rows = new Map<string, string>();
-    const replay = (keys: readonly string[], texts: readonly (string | undefined)[]): void =>
-      keys.forEach((key, at) => {
-        const text = texts[at];
-        if (text === undefined) rows.delete(key);
-        else rows.set(key, text);
-      });
-    for (const pack of this.#packs(this.#number("max(id)"))) {
+  /** Reads the newest write first, so that it needs only one pack in memory at a time. */
+  *rows(): Generator<readonly [key: string, text: string]> {
+    const seen = new Set<string>();
+    for (const writes of this.#newestFirst()) {
+      for (const [key, text] of writes.toReversed()) {
+        if (text !== undefined && !seen.has(key)) yield [key, text];
+        seen.add(key);
+      }
+    }
+  }
+
+  /** Yields the writes of the open transaction, and then those of each pack. */
+  *#newestFirst(): Generator<readonly RowWrite[]> {
+    yield this.#writes;
+    const before = `SELECT CAST(id AS TEXT) AS key, rows AS value FROM "${this.#table}"
+       WHERE id < ? ORDER BY id DESC LIMIT 1`;
+    let [pack] = this.#sql.read(before, [String(Number.MAX_SAFE_INTEGER)]);
+    for (; pack !== undefined; [pack] = this.#sql.read(before, [pack.key])) {
       const head = decodePackHead(this.#sql, this.#table, pack);
-      replay(head.keys, packValues(pack.value, head));
+      yield packValues(pack.value, head).map((text, at) => [head.keys[at] as string, text]);
     }
-    replay(this.#keys, this.#texts);
-    return rows;
-  }
-
-  /** Returns the length of the new packs. */
-  #append(keys: readonly string[], texts: readonly (string | undefined)[]): number {
-    let [from, length, total] = [0, 0, 0];
-    for (let end = 1; end <= keys.length; end++) {
-      length += texts[end - 1]?.length ?? 0;
-      if (end < keys.length && !isFull(end - from, length)) continue;
-      const pack = encodePack(keys.slice(from, end), texts.slice(from, end));
-      this.#sql.run(this.#insert, [pack]);
-      total += pack.length;
-      from = end;
-      length = 0;
-    }
-    return total;
   }
 
   /**
@@ -207,8 +195,4 @@ interface Merge {
 
 function emptyMerge(): Merge {
   return { firstId: undefined, oldLength: 0, keys: [], texts: [] };
-}
-
-function isFull(rows: number, length: number): boolean {
-  return rows >= PACK_ROWS_MAX || length >= PACK_LENGTH_MAX;
 }

@@ -7,6 +7,7 @@ import { Count, decoder, listOf, nullable, Text, tuple } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { decodeValue } from "../encode.ts";
 import { boundsOf, compareKeys, sortByKey } from "../key-order.ts";
+import { PACK_LENGTH_MAX, PACK_ROWS_MAX } from "../limits.ts";
 import {
   type RangeOptions,
   StorageError,
@@ -60,6 +61,27 @@ export function encodePack(
   return [JSON.stringify([keys, lengths]), "\n", ...texts].join("");
 }
 
+export function isFull(rows: number, length: number): boolean {
+  return rows >= PACK_ROWS_MAX || length >= PACK_LENGTH_MAX;
+}
+
+/** A write whose text is `undefined` is a deletion. */
+export type RowWrite = readonly [key: string, text: string | undefined];
+
+/** Encodes the writes in order, as packs of limited size. */
+export function* packsOf(writes: Iterable<RowWrite>): Generator<string> {
+  let [keys, texts, length]: [string[], (string | undefined)[], number] = [[], [], 0];
+  for (const [key, text] of writes) {
+    keys.push(key);
+    texts.push(text);
+    length += text?.length ?? 0;
+    if (!isFull(keys.length, length)) continue;
+    yield encodePack(keys, texts);
+    [keys, texts, length] = [[], [], 0];
+  }
+  if (keys.length > 0) yield encodePack(keys, texts);
+}
+
 /** Takes a pack, or only its first line with the line feed. Throws `StorageError`. */
 export function decodePackHead(sql: Sql, table: string, { key, value }: Row): PackHead {
   const line = value.slice(0, value.indexOf("\n"));
@@ -103,6 +125,9 @@ export function layoutTable<T>(kind: TableCodec<T>, layout: Layout): Table<T> {
     has: (key) => layout.get(key) !== undefined,
     entries: (range = {}) =>
       rowsIn(layout, range).map(([key, text]) => [key, decodeValue(kind, key, text)] as const),
+    *scan() {
+      for (const [key, text] of layout.rows()) yield [key, decodeValue(kind, key, text)];
+    },
     keys: (range = {}) => rowsIn(layout, range).map(([key]) => key),
     count: (prefix = "") => rowsIn(layout, { prefix }).length,
   };

@@ -24,13 +24,13 @@ import { UnreadableRows } from "./unreadable-rows.ts";
 export class TolerantStore implements Store {
   readonly unreadable: UnreadableRows;
   readonly #store: Store;
-  /** A pack may be read in the middle of a transaction, where no commit can begin. */
-  readonly #unreadablePacks: UnreadableRow[] = [];
+  /** Set aside after the read, which may be in a transaction or in the middle of a scan. */
+  readonly #found: [row: UnreadableRow, removal: readonly Write[]][] = [];
 
   constructor(store: Store, clock: Clock, log: Log) {
     this.#store = store;
     this.unreadable = new UnreadableRows(store, clock, log);
-    store.skipUnreadablePacks?.((pack) => this.#unreadablePacks.push(pack));
+    store.skipUnreadablePacks?.((pack) => this.#found.push([pack, []]));
   }
 
   table<T>(kind: TableCodec<T>): Table<T> {
@@ -40,9 +40,10 @@ export class TolerantStore implements Store {
       ...texts,
       get: (key) => {
         const text = texts.get(key);
-        return text === undefined ? undefined : this.#decode(kind, key, text);
+        return text === undefined ? undefined : [...this.#decodeAll(kind, [[key, text]])][0]?.[1];
       },
       entries: (range = {}) => this.#entries(kind, texts, range),
+      scan: () => this.#decodeAll(kind, texts.scan?.() ?? texts.entries()),
     };
   }
 
@@ -70,17 +71,20 @@ export class TolerantStore implements Store {
 
   #entries<T>(kind: TableCodec<T>, texts: Table<string>, range: RangeOptions): [string, T][] {
     const rows = texts.entries(range);
-    for (const pack of this.#unreadablePacks.splice(0)) this.unreadable.setAside(pack, []);
-    const entries: [string, T][] = [];
-    for (const [key, text] of rows) {
-      const value = this.#decode(kind, key, text);
-      if (value !== undefined) entries.push([key, value]);
-    }
+    const entries = [...this.#decodeAll(kind, rows)];
     const [after] = rows.at(-1) ?? [];
     const limit = rows.length - entries.length;
     if (after === undefined || limit === 0 || rows.length !== range.limit) return entries;
     // A short page would look like the end of the table.
     return [...entries, ...this.#entries(kind, texts, { ...range, after, offset: 0, limit })];
+  }
+
+  *#decodeAll<T>(kind: TableCodec<T>, rows: Iterable<readonly [string, string]>) {
+    for (const [key, text] of rows) {
+      const value = this.#decode(kind, key, text);
+      if (value !== undefined) yield [key, value] as [string, T];
+    }
+    for (const [row, removal] of this.#found.splice(0)) this.unreadable.setAside(row, removal);
   }
 
   #decode<T>(kind: TableCodec<T>, key: string, text: string): T | undefined {
@@ -97,7 +101,7 @@ export class TolerantStore implements Store {
         error: errorMessage(cause),
         label: kind.labelOf?.(key),
       };
-      this.unreadable.setAside(row, [remove(kind, key)]);
+      this.#found.push([row, [remove(kind, key)]]);
       return undefined;
     }
   }

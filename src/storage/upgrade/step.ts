@@ -1,5 +1,6 @@
 /** A step of the migration at startup. `daemon/start/upgrade-steps.ts` lists all of them. */
 
+import type { Log } from "#lib/log.ts";
 import type { StoredRows } from "./stored-rows.ts";
 
 /** The `user_version` that this release writes, which is that of the last step. */
@@ -13,5 +14,5 @@ export interface UpgradeStep {
   /** The step runs on each database with a lower `user_version`. */
   readonly version: number;
   /** Runs in one transaction with the other steps. */
-  run(rows: StoredRows): void;
+  run(rows: StoredRows, log: Log): void;
 }

@@ -1,7 +1,14 @@
 /** The rows of a database as text, for the steps of a migration. A missing table counts as empty. */
 
 import type { Database } from "bun:sqlite";
-import { decodePackHead, encodePack, packValues, type Row, type Sql } from "../layouts/layout.ts";
+import {
+  decodePackHead,
+  encodePack,
+  packsOf,
+  packValues,
+  type Row,
+  type Sql,
+} from "../layouts/layout.ts";
 import { LAYOUTS, tablesOf } from "../layouts/registry.ts";
 import type { AnyTableCodec } from "../store.ts";
 
@@ -53,15 +60,16 @@ export class StoredRows {
     }
   }
 
-  /** Adds a row whose key is new to the table, and creates the table if it is missing. */
-  insert(table: StoredTable, key: string, text: string): void {
+  /** Adds rows whose keys are new to the table, and creates the table if it is missing. */
+  insert(table: StoredTable, rows: Iterable<readonly [key: string, text: string]>): void {
     const { name, layout } = table;
     for (const sql of tablesOf(table)) this.#sql.run(sql, []);
-    if (layout === undefined) this.#sql.run(`INSERT INTO "${name}" VALUES (?, ?)`, [key, text]);
-    else {
-      const insert = `INSERT INTO "${LAYOUTS[layout].packs(name)}" (rows) VALUES (?)`;
-      this.#sql.run(insert, [encodePack([key], [text])]);
+    if (layout === undefined) {
+      for (const row of rows) this.#sql.run(`INSERT INTO "${name}" VALUES (?, ?)`, [...row]);
+      return;
     }
+    const insert = `INSERT INTO "${LAYOUTS[layout].packs(name)}" (rows) VALUES (?)`;
+    for (const pack of packsOf(rows)) this.#sql.run(insert, [pack]);
   }
 
   #exists(table: string): boolean {

@@ -50,7 +50,7 @@ export function upgradeDatabase(
     hasCopied = keepsCopy;
     const runSteps = database.transaction(() => {
       const rows = new StoredRows(database);
-      for (const step of steps) if (step.version > version) step.run(rows);
+      for (const step of steps) if (step.version > version) step.run(rows, log);
       addTables();
       database.run(`PRAGMA user_version = ${SCHEMA_VERSION}`);
     });

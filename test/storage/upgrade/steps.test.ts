@@ -16,6 +16,7 @@ import { alertSteps } from "#ownership/tables.ts";
 import { silences } from "#silences/table.ts";
 import { encodePack } from "#storage/layouts/layout.ts";
 import { tableOf, tablesOf } from "#storage/layouts/registry.ts";
+import { PACK_ROWS_MAX } from "#storage/limits.ts";
 import { event } from "#test/alert/support.ts";
 import { contentsOf, databasePaths, STEPS, upgraded, writeOutdated } from "./support.ts";
 
@@ -204,4 +205,27 @@ test("the hashes of route files and of edits in the web UI move to the history, 
     },
   ]);
   expect(old).toHaveLength(3);
+});
+
+test("a damaged record of edits is named in the log and kept, and a deleted one is not named", async () => {
+  const version = { counter: 3, member: "00000000-0000-4000-8000-000000000001" };
+  const rows = Object.entries({
+    "ui-edit/task damaged": { definition: 7 },
+    "ui-edit/task gone": null,
+  }).map(([key, value]) => [key, sharedRecords.encode({ key, value, version, at: 9 })]);
+  const [path, named] = [newPath(), []];
+  writeOutdated(path, { shared_records: Object.fromEntries(rows) });
+  await upgraded(path, STEPS, { info() {}, error: (_, { row }) => named.push(row) }).close();
+  expect(named).toEqual(["shared_records/ui-edit/task damaged"]);
+  expect(contentsOf(path).tables.shared_records).toEqual(rows);
+});
+
+test("single rows move into full packs", async () => {
+  const rows = Array.from({ length: PACK_ROWS_MAX + 1 }, (_, i) => [`key${1000 + i}`, `text${i}`]);
+  const path = newPath();
+  writeOutdated(path, { topic_events: Object.fromEntries(rows) });
+  const store = upgraded(path);
+  expect(textsOf(topicEvents.name)(store)).toEqual(rows);
+  await store.close();
+  expect(contentsOf(path).tables.topic_events_changes).toHaveLength(2);
 });

@@ -15,9 +15,9 @@ import { SqliteStore } from "#storage/sqlite.ts";
 
 export const STEPS = upgradeSteps(STORED_KINDS);
 
-export function upgraded(path: string, steps = STEPS): SqliteStore {
+export function upgraded(path: string, steps = STEPS, log = silentLog): SqliteStore {
   const upgrade = { steps, keepsCopy: true };
-  return SqliteStore.open(path, STORED_KINDS, systemClock, silentLog, { upgrade });
+  return SqliteStore.open(path, STORED_KINDS, systemClock, log, { upgrade });
 }
 
 /** Returns a function that gives a path for a database. Its directory is deleted after the test. */

@@ -14,7 +14,7 @@ export const packRows: UpgradeStep = {
   run(rows) {
     for (const table of TABLES) {
       const { name } = table;
-      for (const [key, text] of rows.entries({ name })) rows.insert(table, key, text);
+      rows.insert(table, rows.entries({ name }));
       rows.database.run(`DROP TABLE IF EXISTS "${name}"`);
     }
   },
