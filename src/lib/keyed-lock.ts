@@ -12,6 +12,11 @@ export const WAITERS_PER_KEY_MAX = 256;
 
 export class KeyedLock {
   readonly #tails = new Map<string, { last: Promise<unknown>; waiting: number }>();
+  readonly #waitersMax: number;
+
+  constructor(waitersMax = WAITERS_PER_KEY_MAX) {
+    this.#waitersMax = waitersMax;
+  }
 
   /**
    * Runs `work` when everything earlier on any of these keys has ended; passes on its result or
@@ -25,8 +30,8 @@ export class KeyedLock {
     const key = keys[at];
     if (key === undefined) return work();
     const tail = this.#tails.get(key) ?? { last: Promise.resolve(), waiting: 0 };
-    if (tail.waiting >= WAITERS_PER_KEY_MAX) {
-      throw failed(`too many changes of ${key} are waiting; the limit is ${WAITERS_PER_KEY_MAX}`);
+    if (tail.waiting >= this.#waitersMax) {
+      throw failed(`too many changes of ${key} are waiting; the limit is ${this.#waitersMax}`);
     }
     this.#tails.set(key, tail);
     tail.waiting++;

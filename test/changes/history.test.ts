@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { changePacks } from "#apply/history/entry.ts";
 import { CHANGES_LENGTH_MAX } from "#apply/limits.ts";
 import { entriesJson } from "#changes/views.ts";
+import { WAITERS_PER_KEY_MAX } from "#lib/keyed-lock.ts";
 import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { ApplyCluster } from "#test/apply/apply-cluster.ts";
 import { changeWorld, script } from "./support.ts";
@@ -137,6 +138,41 @@ test("after a year, only the last change of each existing definition is kept", a
   world.services.clock.advance(2 * DAY_MS);
   await world.apply("task", task("b", 2).body);
   expect(texts(await world.list())).toEqual(["change task b", "create task b", "change task a"]);
+});
+
+test.each([
+  ["entries", []],
+  ["contents", ["change task a", "create task a"]],
+])("a pack with damaged %s is reported, and neither appended to nor pruned", async (list, old) => {
+  const world = await changeWorld();
+  const { changeLog, clock, records } = world.services;
+  const table = records.of(changePacks);
+  for (const limit of [1, 2]) await world.apply("task", task("a", limit).body);
+  const [intact] = table.list();
+  const damaged = { ...intact, [list]: intact[list].slice(0, 20) };
+  await table.put(damaged);
+  await world.apply("task", task("b", 1).body);
+  clock.advance(400 * DAY_MS);
+  await world.apply("task", task("b", 2).body);
+  expect(table.get(damaged.id)).toEqual(damaged);
+  expect(texts(await world.list())).toEqual(["change task b", ...old]);
+  expect(changeLog.unreadable()).toMatchObject([{ key: `changes/${damaged.id}` }]);
+  await table.put(intact);
+  expect(changeLog.unreadable()).toEqual([]);
+});
+
+test("every one of many concurrent changes is recorded", async () => {
+  const { changeLog } = (await changeWorld()).services;
+  const keys = Array.from({ length: WAITERS_PER_KEY_MAX + 1 }, (_, i) => `source${i}`);
+  const after = { body: {}, isShared: true };
+  await Promise.all(
+    keys.map((key) =>
+      changeLog.record({ user: "ann", address: "" }, [
+        { kind: "alert-source", key, name: key, before: null, after },
+      ]),
+    ),
+  );
+  expect(changeLog.all().flatMap(({ kind, key }) => (kind === "user" ? [] : key))).toEqual(keys);
 });
 
 test("the oldest changes are deleted when the history exceeds its size", async () => {

@@ -7,6 +7,7 @@
  */
 
 import type { ClusterView } from "#cluster/ports.ts";
+import { sharedRecords } from "#cluster/replication/tables.ts";
 import { idOf } from "#definitions/definition.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { KeyedLock } from "#lib/keyed-lock.ts";
@@ -14,10 +15,12 @@ import type { Runtime } from "#lib/runtime.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { UnreadableRow } from "#storage/store.ts";
 import type { Origin } from "../intents.ts";
 import { CHANGE_PACKS_MAX, CHANGES_KEPT_MS, CHANGES_LENGTH_MAX } from "../limits.ts";
 import {
   type Contents,
+  changePacks,
   checksumOf,
   type Edit,
   type Entry,
@@ -43,6 +46,7 @@ export interface ChangeLogDeps extends Pick<Runtime, "clock" | "log"> {
 /** A pack takes further entries while it is this small and recent, as each addition rewrites it. */
 const OPEN_PACK = { length: 8192, ms: HOUR_MS };
 const PACK_ENTRIES = 250;
+const HISTORY = "history";
 
 interface Index {
   /** Oldest first, as are the lists below. */
@@ -55,18 +59,22 @@ export class ChangeLog {
   readonly lock = new KeyedLock();
   readonly #deps: ChangeLogDeps;
   readonly #decoded = new WeakMap<Pack, readonly Entry[]>();
+  /** Without a limit, because the changes that wait to be recorded are already saved. */
+  readonly #writing = new KeyedLock(Number.POSITIVE_INFINITY);
+  /** The error of each pack that has a damaged list. Such a pack is kept as it is. */
+  readonly #damaged = new Map<Pack, string>();
   /** Built on first use, and again after entries were removed. */
   #index: Index | undefined;
   #open: { readonly id: string; readonly untilMs: number } | undefined;
-  #last: Promise<unknown> = Promise.resolve();
   #prunedMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: ChangeLogDeps) {
     this.#deps = deps;
     deps.table.onChange((changes) => {
       for (const { before, now } of changes) {
-        if (this.#index === undefined) return;
-        const known = this.#entriesIn(before);
+        const known = this.#index ? this.#entriesIn(before) : [];
+        if (before !== undefined) this.#damaged.delete(before);
+        if (this.#index === undefined) continue;
         const entries = this.#entriesIn(now);
         const added = entries.slice(known.length);
         const isAppended =
@@ -78,13 +86,24 @@ export class ChangeLog {
     });
   }
 
-  /** Decodes the entries in the background, so that the first use does not block for that. */
+  /** Indexes the entries in the background, so that the first use does not block for that. */
   async preload(): Promise<void> {
     const slice = new TimeSlice(this.#deps.clock);
     for (const pack of this.#deps.table.list()) {
       this.#entriesIn(pack);
       if (slice.isDue) await slice.yieldIfDue();
     }
+    this.#indexed();
+  }
+
+  /** The packs in which damage has been found. Contents are decoded only when they are needed. */
+  unreadable(): readonly UnreadableRow[] {
+    return [...this.#damaged].map(([pack, error]) => ({
+      table: sharedRecords.name,
+      key: `${changePacks.name}/${pack.id}`,
+      text: JSON.stringify(pack),
+      error,
+    }));
   }
 
   /** Oldest first. */
@@ -108,14 +127,16 @@ export class ChangeLog {
    * rejects, because the definitions are already saved.
    */
   record(origin: Origin, edits: readonly Edit[], request?: string): Promise<void> {
-    return this.#enqueue(() => this.#record(origin, edits, request)).catch((error: unknown) =>
-      this.#deps.log.warn("failed to record a change", { err: errorMessage(error) }),
-    );
+    return this.#writing
+      .run([HISTORY], () => this.#record(origin, edits, request))
+      .catch((error: unknown) =>
+        this.#deps.log.warn("failed to record a change", { err: errorMessage(error) }),
+      );
   }
 
   /** Removes the content of a version from all entries that have it. Throws `StorageError`. */
   erase(target: Target, checksum: string): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#writing.run([HISTORY], async () => {
       const entries = this.of(target).filter(
         ({ from, to }) => from === checksum || to === checksum,
       );
@@ -136,12 +157,6 @@ export class ChangeLog {
       );
       await (await table.putAll(rewritten)).everywhere();
     });
-  }
-
-  #enqueue(work: () => Promise<void>): Promise<void> {
-    const result = this.#last.then(work);
-    this.#last = result.catch(() => {});
-    return result;
   }
 
   async #record(origin: Origin, edits: readonly Edit[], request?: string): Promise<void> {
@@ -183,8 +198,9 @@ export class ChangeLog {
     });
     if (stored.length === 0) return;
     const open = this.#open && atMs < this.#open.untilMs ? table.get(this.#open.id) : undefined;
-    const isOpen = open !== undefined && lengthOf(open) < OPEN_PACK.length;
-    const all = [...(isOpen ? this.#storedIn(open) : []), ...stored];
+    const earlier = open && lengthOf(open) < OPEN_PACK.length ? this.#storedIn(open) : [];
+    const isOpen = open !== undefined && earlier.length > 0 && !this.#damaged.has(open);
+    const all = [...(isOpen ? earlier : []), ...stored];
     for (let at = 0; at < all.length; at += PACK_ENTRIES) {
       const id = (at === 0 && isOpen ? open.id : all[at]?.[0].id) ?? "";
       await table.put(packOf(id, all.slice(at, at + PACK_ENTRIES)));
@@ -212,6 +228,7 @@ export class ChangeLog {
       const entries = this.#entriesIn(pack);
       if (entries.length > 0 && entries.every(isLast)) continue;
       const kept = this.#storedIn(pack).filter(([entry]) => isLast(entry));
+      if (this.#damaged.has(pack)) continue;
       const rest = kept.length > 0 ? packOf(pack.id, kept) : undefined;
       if (rest === undefined) deleted.push(pack.id);
       else rewritten.push(rest);
@@ -235,14 +252,27 @@ export class ChangeLog {
 
   #entriesIn(pack: Pack | undefined): readonly Entry[] {
     if (pack === undefined) return [];
-    const entries = this.#decoded.get(pack) ?? unpack<Entry>(pack.entries);
+    const entries = this.#decoded.get(pack) ?? this.#unpack<Entry>(pack, "entries");
     this.#decoded.set(pack, entries);
     return entries;
   }
 
   #storedIn(pack: Pack | undefined): readonly Stored[] {
-    const contents = unpack<Contents>(pack?.contents ?? "");
+    const contents = pack ? this.#unpack<Contents>(pack, "contents") : [];
     return this.#entriesIn(pack).map((entry, at) => [entry, contents[at] ?? {}]);
+  }
+
+  /** A damaged list counts as empty, so that it does not hide the other packs. */
+  #unpack<T>(pack: Pack, list: "entries" | "contents"): readonly T[] {
+    try {
+      return unpack(pack[list]);
+    } catch (error) {
+      const err = errorMessage(error);
+      if (!this.#damaged.has(pack))
+        this.#deps.log.warn("cannot decode a part of the history of changes", { id: pack.id, err });
+      this.#damaged.set(pack, err);
+      return [];
+    }
   }
 }
 

@@ -5,7 +5,9 @@ import type { ChangeEntry } from "#api/changes.ts";
 import { sortedDeep } from "#definitions/definition.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
+import { isRecord } from "#lib/is-record.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
+import { compress, decompress } from "#storage/compressed-text.ts";
 import type { Origin } from "../intents.ts";
 import { APPLY_SHARED_LENGTH_MAX, CHANGE_PACKS_MAX } from "../limits.ts";
 import type { Step } from "../steps.ts";
@@ -66,22 +68,20 @@ export const changePacks = sharedRecord<Pack>({
 });
 
 export function packOf(id: string, stored: readonly Stored[]): Pack {
-  const packed = (json: string): string => Bun.zstdCompressSync(json).toString("base64");
   return {
     id,
-    entries: packed(JSON.stringify(stored.map(([entry]) => entry))),
-    contents: packed(encodeJson(stored.map(([, contents]) => contents))),
+    entries: compress(JSON.stringify(stored.map(([entry]) => entry))),
+    contents: compress(encodeJson(stored.map(([, contents]) => contents))),
   };
 }
 
-/** A damaged list counts as empty, so that it does not hide the other packs. */
+/** Throws if the list is damaged. */
 export function unpack<T>(packed: string): readonly T[] {
-  try {
-    const parsed = parseJson(Bun.zstdDecompressSync(Buffer.from(packed, "base64")).toString());
-    return parsed.ok && Array.isArray(parsed.value) ? parsed.value : [];
-  } catch {
-    return [];
-  }
+  const parsed = parseJson(decompress(packed).toString());
+  if (!parsed.ok) throw new Error(parsed.error);
+  if (!Array.isArray(parsed.value) || !parsed.value.every(isRecord))
+    throw new Error("expected a list of objects");
+  return parsed.value as T[];
 }
 
 export const shortHash = (text: string, length = 12): string =>

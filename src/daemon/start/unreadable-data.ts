@@ -24,6 +24,7 @@ export function unreadableNames({ base, member, routes, tasks }: Sources): reado
     ...member.shared.unreadable(),
     ...routes.unreadable(),
     ...tasks.shared.unreadable(),
+    ...tasks.definitions.changeLog.unreadable(),
   ]);
 }
 
