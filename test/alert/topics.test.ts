@@ -9,6 +9,17 @@ import { bench, event, FakeKind, MemoryTopicStore, quiet, spec } from "./support
 const table = (store = new MemoryTopicStore()): TopicTable => new TopicTable(store);
 const at = (second: number) => ({ ms: second * 1000, ns: 0 });
 
+test("loaded alerts are sorted by ID, whatever the order of the store", () => {
+  const store = new MemoryTopicStore();
+  const topics = table(store);
+  for (const id of "bca") topics.record(event({ id, level: CRITICAL }));
+  expect(
+    table(store)
+      .events("t", INFO)
+      ?.map(({ id }) => id),
+  ).toEqual([..."abc"]);
+});
+
 describe("levels", () => {
   test("a topic's level is the highest of its events, whatever their order", () => {
     const topics = table();

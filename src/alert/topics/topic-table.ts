@@ -99,7 +99,12 @@ export class TopicTable {
   constructor(store: TopicStore, now = () => 0) {
     this.#store = store;
     this.#now = now;
-    const oldestFirst = [...store.load()].sort((a, b) => (b.ageMs ?? 0) - (a.ageMs ?? 0));
+    // The store has no order, but lists name an incident after its first alert.
+    const oldestFirst = [...store.load()].sort(
+      (a, b) =>
+        (b.ageMs ?? 0) - (a.ageMs ?? 0) ||
+        ((a.topic === b.topic ? a.state.id < b.state.id : a.topic < b.topic) ? -1 : 1),
+    );
     for (const { topic, state, ageMs } of oldestFirst)
       this.#remember(this.#topic(topic), state, ageMs);
     for (const topic of store.archive?.topics() ?? []) this.ensure(topic);
