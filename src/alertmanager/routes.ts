@@ -42,12 +42,14 @@ export interface Route {
 
 /**
  * Returns the routes that handle an alert, in the order of the file. `visit` is called for each route
- * whose matchers are evaluated.
+ * whose matchers are evaluated. That may leave out the routes that need another value of a label
+ * for which `isFixed` is true.
  */
 export function matchRoutes(
   root: Route,
   labels: Labels,
   visit?: (route: Route, isMatch: boolean) => void,
+  isFixed: (label: string) => boolean = visit ? NO_LABEL : ANY_LABEL,
 ): readonly Route[] {
   const found: Route[] = [];
   const descend = (route: Route): boolean => {
@@ -57,7 +59,7 @@ export function matchRoutes(
     const before = found.length;
     /** The range of `found` that the routes of a team have added. */
     let ofTeam: readonly [start: number, count: number] | undefined;
-    for (const child of visit === undefined ? candidatesOf(route, labels) : route.routes) {
+    for (const child of candidatesOf(route, labels, isFixed)) {
       const start = found.length;
       if ((ofTeam !== undefined && child.teams === undefined) || !descend(child)) continue;
       if (ofTeam !== undefined && child.teams === "instead") found.splice(...ofTeam);
@@ -70,6 +72,8 @@ export function matchRoutes(
   descend(root);
   return found;
 }
+
+const [NO_LABEL, ANY_LABEL] = [() => false, () => true];
 
 /** The children of a route by the value that they require of one label, such as the team. */
 interface ChildIndex {
@@ -84,9 +88,14 @@ const childIndexes = new WeakMap<Route, ChildIndex>();
 const INDEXED_CHILDREN_MIN = 16;
 
 /** Returns the children that can match, in the order of the file. */
-function candidatesOf(route: Route, labels: Labels): readonly Route[] {
+export function candidatesOf(
+  route: Route,
+  labels: Labels,
+  isFixed: (label: string) => boolean = ANY_LABEL,
+): readonly Route[] {
   if (route.routes.length < INDEXED_CHILDREN_MIN) return route.routes;
   const { byValue, label, positions } = childIndexes.get(route) ?? indexChildren(route);
+  if (!isFixed(label)) return route.routes;
   const [own = [], open = []] = [byValue.get(labelValue(labels, label)), byValue.get(undefined)];
   if (own.length === 0 || open.length === 0) return own.length === 0 ? open : own;
   return [...own, ...open].sort((a, b) => (positions.get(a) ?? 0) - (positions.get(b) ?? 0));

@@ -81,8 +81,8 @@ export function readConfig(source: ConfigSource): AlertmanagerConfig {
 /** An edit of one file does not parse the others again. */
 const parsed = new WeakMap<ConfigSource, AlertmanagerConfig>();
 
-/** By team. The report of an apply has its own copy of every team's source. */
-const newest = new Map<string | undefined, WeakRef<AlertmanagerConfig>>();
+/** By team. The report of an apply has its own copy of every source, before and after the change. */
+const newest = new Map<string | undefined, readonly WeakRef<AlertmanagerConfig>[]>();
 
 /** Each step of an apply has its own copy of the source, and an invalid file fails in each. */
 let last:
@@ -93,15 +93,19 @@ let last:
 export function configOf(source: ConfigSource): AlertmanagerConfig {
   const known = parsed.get(source);
   if (known !== undefined) return known;
-  const ofTeam = newest.get(source.team)?.deref();
-  if (ofTeam !== undefined && isSameSource(ofTeam.source, source))
-    last = { source, result: ofTeam };
+  const ofTeam = (newest.get(source.team) ?? []).flatMap((one) => one.deref() ?? []);
+  const same = ofTeam.find((one) => isSameSource(one.source, source));
+  if (same !== undefined) last = { source, result: same };
   if (last === undefined || !isSameSource(last.source, source))
     last = { source, result: tryRead(source) };
   if (last.result instanceof ConfigError) throw last.result;
   parsed.set(source, last.result);
   if (newest.size > TEAM_CONFIGS_MAX) newest.clear();
-  newest.set(source.team, new WeakRef(last.result));
+  const kept = [...new Set([last.result, ...ofTeam])].slice(0, 2);
+  newest.set(
+    source.team,
+    kept.map((one) => new WeakRef(one)),
+  );
   return last.result;
 }
 

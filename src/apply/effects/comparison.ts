@@ -122,6 +122,11 @@ export function sampleOf(before: Raised, comparison: Comparison): Sample {
   return { before, after: target && { alert: raisedBy(target, old, before), target } };
 }
 
+/** True if the alert is still raised, but with another ID, topic or labels. */
+export function isMoved({ after, before }: Sample): boolean {
+  return after !== undefined && !Bun.deepEquals(before.alert, after.alert);
+}
+
 const raises =
   ({ level }: SampleAlert) =>
   ({ levels }: AlertTarget): boolean =>

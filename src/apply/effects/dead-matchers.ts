@@ -8,7 +8,7 @@
 import type { Labels } from "#alert/events/group-notification.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { LabelMatcher } from "#alertmanager/matchers.ts";
-import { allRoutes, type Route } from "#alertmanager/routes.ts";
+import { allRoutes, candidatesOf, type Route } from "#alertmanager/routes.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
@@ -98,6 +98,11 @@ class Constraints {
     return [...this.#values].find(([, values]) => values.length === 0)?.[0];
   }
 
+  /** One possible value of each label that has a list of them. */
+  get example(): Labels {
+    return Object.fromEntries(this.#values.entries().map(([name, [value = ""]]) => [name, value]));
+  }
+
   valuesOf(name: string): readonly string[] | undefined {
     return this.#values.get(name);
   }
@@ -115,16 +120,19 @@ function unreachable(
   above: readonly LabelMatcher[],
   teams: readonly string[],
 ): readonly { line: number; text: string }[] {
-  const stops: Route[] = [];
+  const stops = new Set<Route>();
   return parent.routes.flatMap((route) => {
     const matchers = [...above, ...route.matchers];
     const known = new Constraints(matchers);
-    const hiding = stops.find(
-      (one) => (one.teams || !route.teams) && one.matchers.every((it) => known.implies(it)),
+    const hiding = candidatesOf(parent, known.example).find(
+      (one) =>
+        stops.has(one) &&
+        (one.teams || !route.teams) &&
+        one.matchers.every((it) => known.implies(it)),
     );
-    if (!route.continues) stops.push(route);
+    if (!route.continues) stops.add(route);
     // The routes of teams come before the first top-level route without `continue`.
-    const hidden = stops.length > 0 && route.teams === undefined ? teams : [];
+    const hidden = stops.size > 0 && route.teams === undefined ? teams : [];
     const own = known.valuesOf(TEAM_LABEL);
     const why =
       (known.conflict !== undefined &&

@@ -13,7 +13,7 @@ import { labelOf } from "#matchers/names.ts";
 import { operatorOf } from "#matchers/syntax.ts";
 import { coverageOf, silenceStatus } from "#silences/silence.ts";
 import type { DefinitionServices } from "../ports.ts";
-import type { Comparison, Effect, Raised, Sample } from "./comparison.ts";
+import { type Comparison, type Effect, isMoved, type Raised, type Sample } from "./comparison.ts";
 import { labelsMatching } from "./label-probes.ts";
 import type { Paging } from "./paging.ts";
 
@@ -195,7 +195,7 @@ export async function endedSilences(
   { changed, slice }: Comparison,
   { clock, plans, silences }: DefinitionServices,
 ): Promise<readonly Effect[]> {
-  const moved = samples.filter(isChanged);
+  const moved = samples.filter(isMoved);
   const now = clock.now();
   const all = [
     ...silences.list().filter((one) => silenceStatus(one, now) !== "expired"),

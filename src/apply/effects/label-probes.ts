@@ -86,11 +86,14 @@ export class LabelProbes {
     for (const probe of queue) {
       const open = new Set<string>();
       const isKnown = (name: string): boolean => Object.hasOwn(probe, name) || fixed.has(name);
-      const visit: RouteVisitor = ({ matchers }, labels) => {
+      const visit: RouteVisitor["visit"] = ({ matchers }, labels) => {
         if (matchers.some((one) => isKnown(nameOf(one)) && !one.matches(labels))) return;
         for (const name of matchers.map(nameOf)) if (!isKnown(name)) open.add(name);
       };
-      yield [Object.fromEntries(Object.entries(probe).filter(([, value]) => value !== "")), visit];
+      yield [
+        Object.fromEntries(Object.entries(probe).filter(([, value]) => value !== "")),
+        { visit, isFixed: isKnown },
+      ];
       let absent = probe;
       for (const name of open) {
         if (queue.length >= most) {

@@ -7,7 +7,14 @@ import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { formatNames } from "#lib/format-names.ts";
 import { EFFECT_PROBES_MAX } from "../limits.ts";
-import { type Comparison, type Effect, type Sample, sampleOf, tagsOf } from "./comparison.ts";
+import {
+  type Comparison,
+  type Effect,
+  isMoved,
+  type Sample,
+  sampleOf,
+  tagsOf,
+} from "./comparison.ts";
 import { LabelProbes } from "./label-probes.ts";
 import {
   alertsOf,
@@ -59,9 +66,9 @@ export async function lostReceivers(
     const most = EFFECT_PROBES_MAX / (alert === posted ? 1 : bases.length);
     const namesOf = (one: SampleAlert) => new Set(Object.keys(before.labelsOf(one) ?? one.tags));
     const fixed = namesOf(alert).intersection(namesOf(base.after?.alert ?? alert));
-    for (const [data, visit] of probes.search(fixed, most)) {
+    for (const [data, visitor] of probes.search(fixed, most)) {
       const tags = target ? tagsOf(target, data) : data;
-      losses.add(sampleOf({ alert: { ...alert, tags }, target, data }, comparison), data, visit);
+      losses.add(sampleOf({ alert: { ...alert, tags }, target, data }, comparison), data, visitor);
       await slice.yieldIfDue();
     }
   }
@@ -88,10 +95,6 @@ function endedRules(samples: readonly Sample[], { after, before }: Comparison): 
   }));
 }
 
-function isMoved({ after, before }: Sample): boolean {
-  return after !== undefined && !Bun.deepEquals(before.alert, after.alert);
-}
-
 const teamOf = ({ routes }: Reach): string | undefined => routes.find((one) => one.team)?.team;
 
 class Losses {
@@ -105,12 +108,12 @@ class Losses {
   }
 
   /** `assumed` has the labels that were made up for a probe. */
-  add(sample: Sample, assumed?: Labels, visit?: RouteVisitor): void {
+  add(sample: Sample, assumed?: Labels, visitor?: RouteVisitor): void {
     const { after, before } = this.#comparison;
     if (sample.after === undefined) return;
     const { alert, target } = sample.before;
-    const was = before.reach(alert, target, visit);
-    const will = after.reach(sample.after.alert, sample.after.target, visit);
+    const was = before.reach(alert, target, visitor);
+    const will = after.reach(sample.after.alert, sample.after.target, visitor);
     const remaining = will.destinations.filter(isLive);
     // Nothing suggests that the rule's data has such a tag, unless the rule groups by it.
     const isUnlikely = Object.keys(assumed ?? {}).some(

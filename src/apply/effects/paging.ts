@@ -56,7 +56,11 @@ export interface Reach {
   readonly destinations: readonly Destination[];
 }
 
-export type RouteVisitor = (route: Route, labels: Labels) => void;
+export interface RouteVisitor {
+  visit(route: Route, labels: Labels): void;
+  /** See `matchRoutes`. */
+  isFixed(label: string): boolean;
+}
 
 export const isLive = ({ isMissing, isRejected }: Destination): boolean =>
   !isMissing && !isRejected;
@@ -113,12 +117,17 @@ export class Paging {
       : undefined;
   }
 
-  reach(alert: SampleAlert, target?: AlertTarget, visit?: RouteVisitor): Reach {
+  reach(alert: SampleAlert, target?: AlertTarget, visitor?: RouteVisitor): Reach {
     const { config } = this;
     const labels = config && this.labelsOf(alert);
     const routes =
       config && labels
-        ? matchRoutes(config.route, labels, visit && ((route) => visit(route, labels)))
+        ? matchRoutes(
+            config.route,
+            labels,
+            visitor && ((route) => visitor.visit(route, labels)),
+            visitor?.isFixed,
+          )
         : [];
     const replacesGlobals = routes.length > 0 && this.#services.routes.topics.isConfigured;
     const globals = replacesGlobals ? [] : (this.#services.globalKinds?.() ?? []);

@@ -105,6 +105,8 @@ export class ActiveHandler {
   readonly groups: Grouper | undefined;
   /** True if every owner has failed with the last notification. */
   hasFailedEverywhere = false;
+  /** Kept by the detection of renames, which compares thousands of handlers with each other. */
+  specHash: number | undefined;
   readonly #running: Running | undefined;
   #sending: Sending | undefined;
   /** The reason why the handler cannot run here; empty when it can. */

@@ -209,7 +209,10 @@ export class HandlerRegistry {
     const handler = this.find(topic, id);
     if (handler === undefined) return;
 
-    const left = this.of(topic).filter((other) => other !== handler);
+    const all = this.of(topic);
+    // A former receiver is not in the list.
+    const at = all.indexOf(handler);
+    const left = at < 0 ? all : all.toSpliced(at, 1);
     if (left.length === 0) this.#handlers.delete(topic);
     else this.#handlers.set(topic, left);
     this.#close(handler);

@@ -16,9 +16,9 @@ const matchersOf = (...texts: readonly string[]) => treeOf(when(...texts)).route
 function search(roots: readonly Route[], fixed: Record<string, string> = {}, most = 100) {
   const probes = new LabelProbes(roots);
   const found = [];
-  for (const [probe, visit] of probes.search(new Set(Object.keys(fixed)), most)) {
+  for (const [probe, { isFixed, visit }] of probes.search(new Set(Object.keys(fixed)), most)) {
     const labels = { ...fixed, ...probe };
-    for (const root of roots) matchRoutes(root, labels, (route) => visit(route, labels));
+    for (const root of roots) matchRoutes(root, labels, (route) => visit(route, labels), isFixed);
     found.push(probe);
   }
   return { found, isComplete: probes.isComplete };
@@ -70,4 +70,16 @@ test("a matcher that only asks whether a label exists is tried with some value",
 
 test("a search that reaches its limit says that it is incomplete", () => {
   expect(search([NESTED], {}, 2)).toEqual({ found: [{}, { team: "db" }], isComplete: false });
+});
+
+test("a probe that has the label of many sibling routes visits only its own route", () => {
+  const root = treeOf(...Array.from({ length: 50 }, (_, i) => when(`team="t${i}"`)));
+  const counts = [];
+  for (const [probe, { isFixed, visit }] of new LabelProbes([root]).search(new Set(), 100)) {
+    const visited = [];
+    matchRoutes(root, probe, (route) => visited.push(route), isFixed);
+    for (const route of visited) visit(route, probe);
+    counts.push(visited.length);
+  }
+  expect(counts).toEqual([51, ...Array(50).fill(2)]);
 });

@@ -11,6 +11,8 @@ const routes = (children, more = "") =>
   `route:\n  receiver: chat\n  routes:\n${children.map((one) => `    - {${one}}\n`).join("")}receivers: [${hook("chat")}, ${hook("pager")}, {name: drop}]\n${more}`;
 const PAGE = "matchers: [severity = critical], receiver: pager";
 const DROP = "matchers: [env = staging], receiver: drop";
+/** Enough routes to be looked up by their label. */
+const MANY = Array.from({ length: 20 }, (_, i) => `matchers: [site = s${i}], receiver: pager`);
 const TEAM = {
   "web/kapacitor-team.yaml": "team: web",
   "web/alertmanager.yml": `route: {receiver: chat}\nreceivers: [${hook("chat")}]`,
@@ -98,6 +100,15 @@ test("a deleted route is only listed, and a label that takes a rule off a route 
   expect((await editor.json()).advisories).toEqual([lost]);
 });
 
+test("among many routes, the alerts of the one that is deleted or narrowed are found", async () => {
+  await using world = await applied({ "main/alertmanager.yml": routes(MANY) });
+  const narrowed = "matchers: [site = s9, env != staging], receiver: pager";
+  world.write({ "main/alertmanager.yml": routes(MANY.with(9, narrowed).toSpliced(3, 1)) });
+  expect((await world.run("apply -dry-run DIR/main")).err).toBe(
+    "effect: alerts with {site=s3} or {site=s9, env=staging} no longer reach pager (webhook), and go to chat (webhook)\n",
+  );
+});
+
 test.each([
   [["matchers: [severity = CRITICAL], receiver: pager"], 'did you mean "critical"?'],
   [["matchers: [alertname = dsik], receiver: pager"], 'did you mean "disk"?'],
@@ -112,6 +123,11 @@ test.each([
     "the route on line 4 takes all",
   ],
   [["matchers: [a = b], routes: [{matchers: [a = c]}]"], "matchers on a exclude each other"],
+  [[...MANY, "matchers: [site = s3, a = b], receiver: drop"], "the route on line 7 takes all"],
+  [
+    [...MANY, PAGE, `matchers: [site = new, severity = critical]`],
+    "the route on line 24 takes all",
+  ],
 ])("%j can never match, with and without a server", async (children, hint) => {
   await using world = await DefinitionWorld.clustered(true);
   world.write({ "alertmanager.yml": routes(children), "tasks/disk.tick": rule() });

@@ -71,11 +71,15 @@ export class RotaAttachments {
     }
   }
 
-  /** Attaches the rotas that have stored records in the topic, and drops the empty logs of others. */
-  restore(topic: string): void {
+  /**
+   * Attaches the `changed` rotas that have stored records in the topic, and drops the empty logs of
+   * those that stay detached.
+   */
+  restore(topic: string, changed: ReadonlySet<string>): void {
     const { records } = this.#deps.context;
     const detached = [...records.of(topic)].filter(({ handler }) => handler === undefined);
-    for (const log of detached) if (log.records.size > 0) this.attach(topic, log.key);
+    for (const { key, records: own } of detached)
+      if (own.size > 0 && changed.has(this.#rotaOf(key)?.spec.id ?? "")) this.attach(topic, key);
     for (const log of detached) {
       const rota = this.#rotaOf(log.key);
       if (rota && !this.#attached.get(topic)?.has(rota.spec.id)) records.removeLog(log);

@@ -90,14 +90,15 @@ export class HandlerLifecycle {
     if (spec === undefined || log.topic === PEOPLE_TOPIC) return;
     records.saveHandler(log);
     if (log.contact !== undefined) return;
-    const renamed = registry.of(log.topic).find((other) => isAlike(other, spec));
+    const renamed = registry.of(log.topic).find(alikeTo(spec));
     if (renamed !== undefined) this.#give(this.#take(log), renamed);
   }
 
   /** Detects a rename: a new handler inherits the records of an identical deleted handler. */
   defined(handler: ActiveHandler, spec: HandlerSpec): void {
+    const isAlike = alikeTo(spec);
     for (const log of this.#context.records.of(spec.topic)) {
-      if (log.handler !== undefined || !isAlike(log.previous, spec)) continue;
+      if (log.handler !== undefined || !isAlike(log.previous)) continue;
       this.#give(this.#take(log), handler);
     }
   }
@@ -278,15 +279,21 @@ export class HandlerLifecycle {
   }
 }
 
-/** True if only the ID differs. A fallback has the definition of its rota, but is another handler. */
-function isAlike(handler: ActiveHandler | undefined, spec: HandlerSpec): boolean {
-  const own = handler?.escalation?.onCall ? undefined : handler?.identity.spec;
-  return own?.kind === spec.kind && hashOf(own) === hashOf(spec) && textOf(own) === textOf(spec);
+/**
+ * Returns a test for the handlers that differ only in their ID. A fallback has the definition of its
+ * rota, but is another handler.
+ */
+function alikeTo(spec: HandlerSpec): (handler: ActiveHandler | undefined) => boolean {
+  const text = textOf(spec);
+  const hash = hash52(text);
+  return (handler) => {
+    if (handler === undefined || (handler.specHash ?? hash) !== hash) return false;
+    const own = handler.identity.spec;
+    if (own?.kind !== spec.kind || handler.escalation?.onCall) return false;
+    const ownText = textOf(own);
+    handler.specHash = hash52(ownText);
+    return ownText === text;
+  };
 }
 
 const textOf = (spec: HandlerSpec): string => encodeJson({ ...spec, id: "" });
-
-/** Each deleted handler is compared with all others of its topic, and routes can have thousands. */
-const hashes = new WeakMap<HandlerSpec, number>();
-const hashOf = (spec: HandlerSpec): number => hashes.getOrInsertComputed(spec, computeHash);
-const computeHash = (spec: HandlerSpec): number => hash52(textOf(spec));
