@@ -48,7 +48,7 @@ export async function warnOfOrphansOfTasks(
   const { api, dryRun, output } = context;
   if (tasks.length === 0 || dryRun !== undefined || output !== "table") return;
   const response = await api
-    .call("GET /alerts/events", { query: { "min-level": "INFO" } })
+    .call("GET /alerts/events", { query: { "min-level": "INFO", sample: 0 } })
     .catch(() => undefined);
   const changed = new Set(tasks);
   const events = response?.events ?? [];

@@ -310,12 +310,15 @@ export class Grouper {
     const queuedMs = group.expected.has(record) ? nowMs + this.#dueMs(group) : 0;
     // If the pending message leaves before the record is due, the record waits for a new one.
     if (queuedMs >= dueMs) return queuedMs;
-    return this.firstChanceMs(record, dueMs);
+    return this.firstChanceMs(record, dueMs, group);
   }
 
   /** Returns when the group's timers allow a message for a record that is due at `dueMs`. */
-  firstChanceMs(record: LogRecord, dueMs: number): number {
-    const group = this.groupOf(record) ?? this.#groupFor(record, undefined);
+  firstChanceMs(
+    record: LogRecord,
+    dueMs: number,
+    group = this.groupOf(record) ?? this.#groupFor(record, undefined),
+  ): number {
     const offsetMs = this.#clock.now().ms - this.#clock.monoMs();
     return group.dueIfOpenedAt(dueMs - offsetMs) + offsetMs;
   }
