@@ -25,7 +25,7 @@ export function selectionOf(
 }
 
 /**
- * By stored row, until the next full garbage collection. Each apply reads all tasks, and evaluates
+ * By the hash of the stored row, until the next full garbage collection. Each apply reads all tasks, and evaluates
  * the script of each definition that it has not seen yet.
  */
 const recentTasks = new WeakMap<DefinitionServices, WeakRef<Map<string, Definition>>>();
@@ -47,7 +47,7 @@ export async function readCurrent(
   for (const kind of KINDS) {
     for (const stored of STORES[kind].rows(select(kind), services)) {
       const row = stored && view ? view(kind, { ...stored }) : stored;
-      const key = kind === "task" && row ? encodeJson(row) : "";
+      const key = kind === "task" && row ? Bun.SHA256.hash(encodeJson(row), "base64") : "";
       const definition = tasks.get(key) ?? (row && definitionOf(kind, row));
       if (definition !== undefined) found.push(definition);
       if (definition !== undefined && key !== "") tasks.set(key, definition);

@@ -210,7 +210,7 @@ export class Transactions {
     const cause = await executeSteps(steps, deps, options).then(describe, errorMessage);
     if (cause === "") {
       // While the intent exists, so that a kill cannot lose the entries.
-      await deps.changeLog.record(origin, await savedEdits(intent.steps, deps), id);
+      await deps.changeLog.record(origin, await savedEdits(intent.steps, this.services), id);
       return { isRollback: false, failures: [] };
     }
     deps.log.warn("rolling back an apply", { err: cause });

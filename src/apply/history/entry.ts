@@ -98,8 +98,9 @@ export function verbOf({
   before,
   after,
 }: Pick<Edit, "before" | "after">): Entry["verb"] | undefined {
-  if (checksumOf(before) === checksumOf(after)) return undefined;
+  if (before === after) return undefined;
   if (before === null || after === null) return before === null ? "create" : "delete";
+  if (checksumOf(before) === checksumOf(after)) return undefined;
   const { status } = after.body;
   if (status === before.body["status"]) return "change";
   if (!Bun.deepEquals({ ...before.body, status }, after.body)) return "change";

@@ -72,7 +72,9 @@ export function redactScript(script: string, style: RedactionStyle = FOR_READERS
     (whole, prefix: string, name: string) =>
       isSecretName(name) ? prefix + masked(whole.slice(prefix.length)) : whole,
   );
-  return { text: redactInside(text), secretVars };
+  const shown = redactInside(text);
+  // Most scripts have no secret, and an apply holds thousands of them.
+  return { text: shown === script ? script : shown, secretVars };
 }
 
 /** Adds to `secretVars` the vars that stand where a string would be redacted. */

@@ -169,7 +169,7 @@ export const definitions = [
           await rememberApplied(call.body, applied, call.query.directory, transactions.services);
         if (declared.some(({ kind }) => kind === "alertmanager"))
           await rememberRoutes(call.body, services);
-        for (const change of changes) {
+        await new TimeSlice(services.clock).each(changes, (change) => {
           const entry = {
             user: call.user.name,
             action: "applyDefinitions",
@@ -177,7 +177,7 @@ export const definitions = [
           };
           const verb = verbOf({ before: versionOf(change.before), after: versionOf(change.after) });
           audit(services.log, call, { ...entry, more: { verb: verb ?? "change" } });
-        }
+        });
         const saved = changes.flatMap(({ after }) => after ?? []);
         const subjects = await subjectsOf(saved, services);
         const advice = await adviceOf(subjects, services);
