@@ -296,6 +296,16 @@ export function laneByOption(
   };
 }
 
+/** Returns the handler's own value of an option, or else that of its entry in the configuration. */
+export function optionText(
+  services: HandlerServices,
+  kind: Pick<ServiceKind, "section" | "given">,
+  name: string,
+): string {
+  const section = elementOf(services, kind);
+  return String(kind.given[name] || ("kind" in section ? "" : section.text(name)));
+}
+
 /** The section element to use, or the outcome if it is missing or disabled. */
 function elementOf(
   services: HandlerServices,

@@ -53,8 +53,16 @@ describe("a webhook of Slack that gets all alerts", () => {
     ["an alert without other handlers", {}, ["slack0"]],
     ["the same webhook at the topic", { handlers: [{ kind: "slack" }] }, []],
     [
-      "the same webhook with a channel",
+      "the same webhook with another channel, which a legacy webhook obeys",
       { handlers: [{ kind: "slack", options: { channel: "#ops" } }] },
+      ["slack0"],
+    ],
+    [
+      "the same webhook and channel",
+      {
+        sections: { slack: { ...slack, channel: "ops" } },
+        handlers: [{ kind: "slack", options: { channel: "#Ops" } }],
+      },
       [],
     ],
     [
@@ -72,7 +80,11 @@ describe("a webhook of Slack that gets all alerts", () => {
       { handlers: [{ kind: "post", options: { url: "https://hooks.example/b" } }] },
       ["slack0"],
     ],
-    ["the same address by post", { handlers: [{ kind: "post", options: { url: HOOK } }] }, []],
+    [
+      "the same address by post, whose body can name any channel",
+      { handlers: [{ kind: "post", options: { url: HOOK } }] },
+      ["slack0"],
+    ],
     ["the same webhook in the script", { calls: [call("slack")] }, ["slack0"]],
     [
       "another receiver in the script",

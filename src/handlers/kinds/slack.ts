@@ -32,6 +32,7 @@ import {
   afterSuccess,
   type Contract,
   laneByOption,
+  optionText,
   receiversWithAudience,
 } from "../service-handler.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
@@ -48,7 +49,7 @@ export const CONTRACT = {
   rendersMessage: true,
   editsPerMinute: SLACK_EDITS_PER_MINUTE,
   account: ["url", "token"],
-  // A webhook always posts to its own channel.
+  // The webhook of an app always posts to its own channel.
   destination: (section) => (section.text("token") === "" ? [] : ["channel"]),
   maxLengths: { text: 12_000, block: 3_000 },
   optionalFields: [
@@ -182,14 +183,13 @@ export const slack = defineService({
         return [{ ...update(true), fallback }];
       });
     });
-    const lane = laneByOption(
-      services,
-      { section: "slack", given },
-      "channel",
-      (channel, section) => (section.text("token") === "" ? "" : channelLane(channel)),
+    const kind = { section: "slack", given };
+    const lane = laneByOption(services, kind, "channel", (channel, section) =>
+      section.text("token") === "" ? "" : channelLane(channel),
     );
-    const receivers = receiversWithAudience(handler, () => mentionOf(given.channel));
-    return { ...handler, lane, receivers };
+    // A legacy webhook obeys the channel, and nothing tells it from the webhook of an app.
+    const audience = (): string => channelLane(optionText(services, kind, "channel"));
+    return { ...handler, lane, receivers: receiversWithAudience(handler, audience) };
   },
 });
 
