@@ -47,6 +47,8 @@ export interface Reach {
     readonly hasHandlers: boolean;
     readonly notified: readonly string[];
     readonly muted: readonly string[];
+    /** Those whose `match` fails with an error, as it does if the event lacks a tag or field. */
+    readonly undecided: readonly string[];
   };
   /** True if a receiver has accepted the alert at this level since `startMs`, or it is acknowledged. */
   hasReached(event: RaisedEvent, startMs?: number): boolean;

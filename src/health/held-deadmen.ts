@@ -3,7 +3,8 @@
  *
  * While a source fails, its health alert is copied to the topics of the held `deadman` nodes, once for
  * each receiver. A copy has the time of the health alert, so the copies of several members are one
- * event. If no health alert comes, or the copy reaches nobody, the hold is refused.
+ * event. The hold is refused if no health alert comes, or if the alert of any group would go to a
+ * receiver that gets neither the health alert nor its copy.
  */
 
 import { type EventState, eventOf, type RaisedEvent } from "#alert/events/event.ts";
@@ -17,6 +18,18 @@ import { withTeamLabel } from "#engine/alert-node/team-alerts.ts";
 import type { Deadman, DeadmanTopic, Hold } from "#engine/status/deadmen.ts";
 import type { Clock } from "#lib/clock.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
+import type { Group } from "#model/group.ts";
+
+/** Finding a group's receivers forecasts its escalation, so a large fleet takes several updates. */
+const GROUPS_PER_UPDATE = 250;
+
+interface Announcement {
+  readonly cause: EventState;
+  /** The receivers of the health alert and of its copies. */
+  readonly reached: ReadonlySet<string>;
+  /** The groups whose receivers have not been compared with those yet. */
+  readonly unchecked: Group[];
+}
 
 export interface HeldDeadmenDeps {
   readonly clock: Clock;
@@ -36,8 +49,7 @@ export class HeldDeadmen {
   readonly #deps: HeldDeadmenDeps;
   /** Since when no health alert has explained each hold, in monotonic ms. */
   readonly #unexplainedMs = new WeakMap<Hold, number>();
-  /** The ID of the health alert that the receivers of each hold have got. */
-  readonly #announced = new WeakMap<Hold, string>();
+  readonly #announced = new WeakMap<Hold, Announcement>();
   /** The firing copies by topic and ID, including those that may not be in their topic yet. */
   readonly #copies = new Map<string, RaisedEvent>();
   #searchedMs = Number.NEGATIVE_INFINITY;
@@ -61,13 +73,14 @@ export class HeldDeadmen {
         if (nowMs - sinceMs > 2 * troubleAfterMs + MINUTE_MS) hold.isRefused = true;
       } else {
         this.#unexplainedMs.delete(hold);
-        if (this.#announced.get(hold) !== cause.id)
+        if (this.#announced.get(hold)?.cause.id !== cause.id)
           unannounced.getOrInsert(cause, []).push(deadman);
       }
     }
     if (unannounced.size > 0 || nowMs - this.#searchedMs >= MINUTE_MS) this.#findCopies(nowMs);
     this.#resolveCopies();
     for (const [cause, deadmen] of unannounced) this.#announce(cause, deadmen);
+    for (const deadman of held()) this.#checkGroups(deadman);
   }
 
   /** The source is down or busy, or only the rule's own query fails. */
@@ -111,12 +124,14 @@ export class HeldDeadmen {
     // All members choose the same topics.
     for (const deadman of deadmen.toSorted((a, b) => (a.task.id < b.task.id ? -1 : 1))) {
       let [hasHandlers, isMatched] = [false, false];
+      const reached = new Set(notified);
       for (const topic of deadman.topics) {
-        const copy = copyOf(cause, deadman, topic);
+        const copy = copyOf(cause, deadman.task, topic);
         const found = reach.receivers(copy);
         hasHandlers ||= found.hasHandlers;
-        isMatched ||= found.notified.length + found.muted.length > 0;
         const wanted = [...found.notified, ...found.muted];
+        isMatched ||= wanted.length > 0;
+        for (const receiver of wanted) reached.add(receiver);
         const skipped = wanted.filter((receiver) => notified.has(receiver));
         if (skipped.length === wanted.length || this.#copies.has(keyOf(copy.topic, copy))) continue;
         const tags = {
@@ -129,8 +144,24 @@ export class HeldDeadmen {
       }
       if (deadman.hold === undefined) continue;
       deadman.hold.isRefused = hasHandlers && !isMatched;
-      this.#announced.set(deadman.hold, cause.id);
+      this.#announced.set(deadman.hold, { cause, reached, unchecked: [...deadman.hold.groups] });
     }
+  }
+
+  /** A copy has no host, so it misses the handlers and routes that match a group's tags. */
+  #checkGroups({ hold, task, topics }: Deadman): void {
+    const announcement = hold && this.#announced.get(hold);
+    if (!announcement?.unchecked.length || hold?.isRefused !== false) return;
+    const { cause, reached, unchecked } = announcement;
+    const reach = this.#deps.reach();
+    hold.isRefused = unchecked.splice(0, GROUPS_PER_UPDATE).some(({ series }) =>
+      topics.some((topic) => {
+        const tags = withTeamLabel(series.tags(), task.team);
+        const own = { ...copyOf(cause, task, topic), tags, name: "stats", taskName: task.id };
+        const { notified, undecided } = reach.receivers(own);
+        return [...notified, ...undecided].some((receiver) => !reached.has(receiver));
+      }),
+    );
   }
 
   #publish(event: RaisedEvent): void {
@@ -143,7 +174,7 @@ function keyOf(topic: string, { id }: Pick<EventState, "id">): string {
 }
 
 /** It has the labels of the rule, so that it takes the rule's routes. */
-function copyOf(cause: EventState, { task }: Deadman, topic: DeadmanTopic): RaisedEvent {
+function copyOf(cause: EventState, task: Deadman["task"], topic: DeadmanTopic): RaisedEvent {
   const { details, id, message, time } = cause;
   const tags = withTeamLabel({ alertname: task.id, [HELD_TASK_TAG]: task.id }, task.team);
   const own = { id, message, time, tags, level: CRITICAL, duration: 0 } as const;

@@ -46,7 +46,7 @@ export class AnsweredCounts {
     });
     const blind = queries[scales.indexOf(Infinity)];
     if (blind === undefined) this.#deadman.release();
-    else if (this.#deadman.holdFor(blind.source()?.id ?? "")) return undefined;
+    else if (this.#deadman.holdFor(blind.source()?.id ?? "", counts)) return undefined;
     const scale = blind === undefined ? Math.max(1, ...scales) : 1;
     this.#intervals = 0;
     this.#before = queries.map(({ ticks }) => ({ ...ticks }));

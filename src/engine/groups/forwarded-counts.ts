@@ -66,7 +66,7 @@ export class ForwardedCounts {
       return { group, points: known.shown };
     });
     if (source === undefined) this.#deadman.release();
-    else this.#deadman.holdFor(source);
+    else this.#deadman.holdFor(source, counts);
     return checked;
   }
 }

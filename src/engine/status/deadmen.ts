@@ -1,6 +1,7 @@
 /** The running `deadman` nodes, and the outages for which they hold their alerts. */
 
 import type { RaisedEvent } from "#alert/events/event.ts";
+import type { Group } from "#model/group.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { RunningTask } from "../ports.ts";
 
@@ -10,6 +11,8 @@ export type DeadmanTopic = Pick<RaisedEvent, "isUntaken" | "topic">;
 export interface Hold {
   /** The ID of the source that does not deliver. */
   readonly source: string;
+  /** The groups that the `deadman` knew when the hold began. */
+  readonly groups: readonly Group[];
   /** Set by `health/held-deadmen.ts` if no other alert tells the receivers of the `deadman`. */
   isRefused: boolean;
 }
@@ -27,8 +30,9 @@ export class Deadman {
   }
 
   /** Call it at each check that a source would falsify. Returns false if the alerts must fire. */
-  holdFor(source: string): boolean {
-    if (this.hold?.source !== source) this.hold = { source, isRefused: false };
+  holdFor(source: string, counts: readonly { readonly group: Group }[]): boolean {
+    if (this.hold?.source !== source)
+      this.hold = { source, groups: counts.map(({ group }) => group), isRefused: false };
     return !this.hold.isRefused;
   }
 

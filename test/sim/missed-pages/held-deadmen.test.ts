@@ -1,6 +1,8 @@
 /** Who hears of a database's outage while the `deadman` alerts of its rules are held. */
 
 import { afterEach, expect, test } from "bun:test";
+import { INTEGRATION_KIND } from "#alertmanager/integration.ts";
+import { spec } from "#test/alert/support.ts";
 import { repeats } from "#test/support/tier.ts";
 import { Chain } from "./chain.ts";
 
@@ -12,14 +14,18 @@ afterEach(() => {
 const SCRIPT = `batch|querySQL('''SELECT host, max(v) AS value FROM cpu WHERE dc = 'eu' AND t >= $start GROUP BY host''')
   .period(1m).every(20s).tags('host')|deadman(0.0, 1m).stateChangesOnly()`;
 
-/** Health alerts go to the chat, and `route` takes the alerts of two rules. */
-function duringOutage(members: number, route: string): Chain {
+/** Health alerts go to the chat, and `route` takes the alerts of two rules, unless a handler has `match`. */
+function duringOutage(members: number, route: string, match?: string): Chain {
   const chain = new Chain({ kind: "posted", members, seed: 1, hasHealthRoute: true });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.start();
   chain.route(route);
+  const options = { type: "webhook", config: { url: "http://hooks.test/pager" } };
+  const handler = spec({ topic: "ops", id: "hook", kind: INTEGRATION_KIND, match, options });
+  if (match) chain.call(({ tasks }) => tasks.handlers.create(handler));
+  const script = match ? `${SCRIPT}.topic('ops')` : SCRIPT;
   for (const id of ["one", "two"]) {
-    const task = { id, script: SCRIPT, templateId: "", vars: {}, status: "enabled", cluster: true };
+    const task = { id, script, templateId: "", vars: {}, status: "enabled", cluster: true };
     chain.call(({ tasks }) => tasks.tasks.create({ ...task, dbrps: [{ db: "db", rp: "rp" }] }));
   }
   chain.run(4);
@@ -56,4 +62,32 @@ test("a receiver that gets the health alert gets no copy", () => {
 test("a deadman fires if its route takes only the alerts of hosts", () => {
   const chain = duringOutage(1, `receiver: pager, matchers: ['host =~ ".+"']`);
   expect(about(chain, "is dead")).toContain("firing one");
+});
+
+test("a deadman fires if only the chat takes the copy, and the pager takes the alerts of hosts", () => {
+  const chain = duringOutage(
+    1,
+    `receiver: chat, routes: [{receiver: pager, matchers: ['host =~ ".+"']}]`,
+  );
+  expect(about(chain, "is dead")).toContain("firing one");
+});
+
+test("a route for other hosts does not keep a deadman from being held", () => {
+  const chain = duringOutage(
+    1,
+    "receiver: chat, routes: [{receiver: pager, matchers: [host = other]}]",
+  );
+  expect(about(chain, "cannot be queried")).toEqual(["firing kapacitor-input"]);
+  expect(about(chain, "is dead")).toEqual([]);
+});
+
+test.each([
+  [`"host" != ''`, true],
+  ["taskName() == 'one'", true],
+  ["level() == CRITICAL", false],
+])("with a handler whose match is %s, a deadman fires: %p", (match, fires) => {
+  const chain = duringOutage(1, `receiver: "null"`, match);
+  expect(about(chain, "is dead").length > 0).toBe(fires);
+  // The chat gets the health alert itself.
+  expect(about(chain, "cannot be queried")).toHaveLength(fires ? 1 : 2);
 });
