@@ -135,6 +135,9 @@ export function witnessOf(held: HeldEvent, peer: PeerReplica, self: MemberId): W
   const earlierMs = evidence?.earlierMs ?? Number.NaN;
   const outcome = evidence?.outcome ?? "none";
   const isHeld = outcome !== "published" && outcome !== "dropped";
+  // A `deadman` that has got no point says nothing against a recovery that points have caused here.
+  const isRecovery = proposal.isDeadman && proposal.event.level < proposal.previousLevel;
+  const isUninformed = isRecovery && peer.lastTime === 0 && replica.input?.log.last !== undefined;
   return {
     standing: standingOf(held, peer),
     isFirst: evidence !== undefined && member < self,
@@ -144,8 +147,26 @@ export function witnessOf(held: HeldEvent, peer: PeerReplica, self: MemberId): W
     outcome: hasOnlyEarlierCopy(held, peer) && !isHeld ? "none" : outcome,
     holdsEarlier: earlierMs < proposal.event.time.ms,
     isTopicOlder: evidence !== undefined && (evidence.stateMs ?? 0) < proposal.event.time.ms,
-    view: view ?? undefined,
+    view: isUninformed ? undefined : (view ?? undefined),
   };
+}
+
+/**
+ * True for the event of a `deadman` whose points reach only a peer, which then decides alone. That
+ * outlasts the peer's restart, but not its death. Records the responses in the replica.
+ */
+export function leavesToPeer(
+  { proposal, replica, responses }: HeldEvent,
+  members: readonly MemberId[],
+  nowMs: number,
+): boolean {
+  if (!proposal.isDeadman || replica.task.received > 0) return false;
+  const fed = members.flatMap((id) => responses.get(id)?.peer ?? []).filter((one) => one.lastTime);
+  if (fed.length === 0) return nowMs - replica.peerPointsMs < 2 * replica.memoryMs;
+  // A group that only this member knows belongs to a sender of its own.
+  const isTheirs = !replica.hasInput || fed.some(({ view }) => view);
+  if (isTheirs) replica.peerPointsMs = nowMs;
+  return isTheirs;
 }
 
 /** Combines a member's response with what its earlier ones have shown. */

@@ -52,6 +52,8 @@ export class Replica {
   nextTransferMs = 0;
   /** True until the task has got a peer's state for the first time, or has found that there is none. */
   isStarting = true;
+  /** When a peer last responded that points have reached its task. */
+  peerPointsMs = Number.NEGATIVE_INFINITY;
   /** True while the cause of the gap persists. */
   #isGapOpen = false;
 
@@ -66,6 +68,13 @@ export class Replica {
   /** How long a gap is assumed to affect the results. */
   get memoryMs(): number {
     return Math.max(HORIZON_MIN_MS, this.task.memory.ms, this.task.memory.graceMs / 2);
+  }
+
+  /** False if the task has neither got a point nor loaded or copied the state of one. */
+  get hasInput(): boolean {
+    const { pipeline, received } = this.task;
+    const hasState = pipeline.hasGroupsOfData || this.adopted !== undefined;
+    return this.input === undefined || received > 0 || hasState;
   }
 
   /** True while a gap may affect all groups, and the scores of the input do not show it. */

@@ -198,11 +198,7 @@ export class Replicas {
         status,
         isSilent: replica.isSilent(nowMs),
         lastTime: replica.input?.log.last?.time ?? 0,
-        hasInput:
-          replica.input === undefined ||
-          task.received > 0 ||
-          task.groups > 0 ||
-          replica.adopted !== undefined,
+        hasInput: replica.hasInput,
         canTransfer: replica.canTransfer,
         sharing: replica.sharingWith(from),
         hasPoint: search?.isFound === true,

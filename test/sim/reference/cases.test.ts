@@ -319,9 +319,61 @@ describe("deadman", () => {
     },
   );
 
+  test("a restarted member reports its own dead host while its peer gets those of others", () => {
+    const gets = (member, host) => (host === "a") === (member === 1);
+    const valueAt = (host, second) => (host === "a" && second > 20 ? undefined : 0);
+    const play = played(DEADMAN, { gets, valueAt, faults: [fault("restart", 1, 20, 25)] });
+    expect(received(play)[0]).toStartWith("CRITICAL");
+  });
+
   test("after a restart, a deadman does not report a host whose points go only to another member", () => {
     const gets = (member, host) => member === 0 || host !== "c";
     expect(played(DEADMAN, { gets, faults: [fault("kill", 1, 10, 15)] }).histories().size).toBe(0);
+  });
+});
+
+describe.each([
+  ["grouped", DEADMAN],
+  ["ungrouped", "stream|from().measurement('m')|deadman(0.0, 5s)"],
+])("a %s deadman whose points reach only one member", (name, script) => {
+  const gets = (member) => member === 1;
+  const sent = (plan, seconds) =>
+    [...new Play(planOf(script, { gets, seconds, ...plan })).runUntil(seconds).histories()]
+      .filter(([id]) => id.startsWith("t "))
+      .map(
+        ([id, all]) =>
+          `${id}: ${all.map(({ level }) => levelName(level)).filter((one, i, list) => one !== list[i - 1])}`,
+      );
+  const dies = (at) => (_host, second) => (second < at ? 0 : undefined);
+
+  test("is quiet through that member's restart, and reports the real outage", () => {
+    const faults = [fault("kill", 1, 20, 32)];
+    expect(sent({ faults }, 70)).toEqual([]);
+    const real = sent({ faults, valueAt: dies(70) }, 90);
+    expect(real).toEqual(
+      Array(name === "grouped" ? 3 : 1).fill(expect.stringMatching(/: CRITICAL$/)),
+    );
+  });
+
+  test("fires if that member stays down, and reports the next outage after its return", () => {
+    const faults = [fault("kill", 1, 20, 700)];
+    expect(sent({ faults }, 690)).toEqual([expect.stringMatching(/: CRITICAL$/)]);
+    const all = sent({ faults, valueAt: dies(760) }, 790);
+    if (name === "grouped") expect(all).toContain("t a: CRITICAL");
+    else expect(all).toEqual([expect.stringMatching(/: CRITICAL,OK,CRITICAL$/)]);
+  });
+
+  test("reports the real outage after both members have restarted", () => {
+    const faults = [fault("kill", 0, 20, 25), fault("kill", 1, 50, 62)];
+    expect(sent({ faults }, 100)).toEqual([]);
+    const real = sent({ faults, valueAt: dies(100) }, 120);
+    expect(real).toEqual(
+      Array(name === "grouped" ? 3 : 1).fill(expect.stringMatching(/: CRITICAL$/)),
+    );
+  });
+
+  test("fires if no member gets a point", () => {
+    expect(sent({ valueAt: dies(0) }, 20)).toEqual([expect.stringMatching(/: CRITICAL$/)]);
   });
 });
 

@@ -118,6 +118,7 @@ export class Pipeline implements NodeDeps {
   #endpoints: Map<string, () => Result> | undefined = undefined;
   #ruleRows: (() => readonly Row[])[] | undefined = undefined;
   #drains: Promise<void>[] | undefined = undefined;
+  #watched: readonly GroupCounts[] | undefined;
   #keepers: GroupKeeper[] | undefined = undefined;
   #gate: BatchGate | undefined = undefined;
   /** True once a timer, callback or batch may have changed the task's state. */
@@ -401,7 +402,14 @@ export class Pipeline implements NodeDeps {
 
   watchedBy(definition: NodeDefinition): GroupCounts {
     if (this.#builder === undefined) throw new Error("counts are asked for when a node starts");
-    return this.#builder.watchedBy(definition);
+    const counts = this.#builder.watchedBy(definition);
+    this.#watched = [...(this.#watched ?? []), counts];
+    return counts;
+  }
+
+  /** True if data has created a group. A `stats` node has one of its own without any data. */
+  get hasGroupsOfData(): boolean {
+    return this.#watched?.some(({ size }) => size > 0) ?? this.budget.groups > 0;
   }
 
   /** Query nodes are not started if their batches come from a replay. */
