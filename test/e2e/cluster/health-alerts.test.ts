@@ -101,11 +101,14 @@ told("every trouble is told once, and its end", async () => {
   third.launch = [];
   await third.start();
   await cluster.write(point("a", "OK", 2));
-  const writing = setInterval(() => void quiet(), 1_000);
+  const writes = [];
+  const writing = setInterval(() => writes.push(quiet()), 1_000);
   try {
     await until("the end of each trouble", ended(all));
   } finally {
     clearInterval(writing);
+    // The end of the test would cut off a write that is under way.
+    await Promise.all(writes);
   }
   for (const id of all) {
     const told = received.filter((one) => one.startsWith(`${id} `));
