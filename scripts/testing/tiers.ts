@@ -133,7 +133,7 @@ const SHARED_PROCESS: readonly (readonly string[])[] = [
  */
 const JOINED_IN_DEFAULT_TIER: readonly (readonly string[])[] = [
   ["agreement", "alert"],
-  ["sim", "sim/edits"],
+  ["sim", "sim/edits", "sim/paging"],
   ["cluster", "daemon", "ingest", "udf"],
   ["domain", "lib", "manual", "matchers", "template", "ui"],
   ["engine/nodes", "engine/overload"],
@@ -214,7 +214,7 @@ function groupOf(folder: string, groups: readonly (readonly string[])[]): string
  */
 export function folderOf(file: string): string {
   return (
-    /^test\/(sim\/(edits|histories|reference)|engine\/(nodes|overload)|[^/]+)\//.exec(file)?.[0] ??
+    /^test\/(sim\/(edits|histories|paging|reference)|engine\/(nodes|overload)|[^/]+)\//.exec(file)?.[0] ??
     file
   );
 }
