@@ -54,15 +54,16 @@ async function site(handler: Readonly<Record<string, unknown>>) {
 }
 
 describe("a receiver that wants every event, and was away", () => {
+  // Each recovery is the newest point of its own series, because an old one would be held.
   const POINTS = [
     "disk,host=a used=91 1700003600",
-    "disk,host=a used=10 1700000000",
-    "disk,host=a used=92 1700000010",
-    "disk,host=b used=93 1700000010",
-    "disk,host=b used=93 1700000010",
-    "disk,host=b used=11 1700000005",
+    "disk,host=b used=92 1700000010",
+    "disk,host=b used=10 1700000020",
+    "disk,host=b used=93 1700000005",
+    "disk,host=b used=93 1700000005",
+    "disk,host=b used=11 1700000025",
   ];
-  const messages = ["a 91", "a 10", "a 92", "b 93", "b 93", "b 11"];
+  const messages = ["a 91", "b 92", "b 10", "b 93", "b 93", "b 11"];
 
   test.each(["stays up", "is killed"])(
     "gets them in order, also when the daemon %s",
@@ -85,7 +86,7 @@ describe("a receiver that wants every event, and was away", () => {
       );
       const url = `${member.url}/kapacitor/v1/alerts/topics/disks/events/disk`;
       expect(await (await fetch(url)).json()).toMatchObject({
-        state: { message: "b 11", time: "2023-11-14T22:13:25Z" },
+        state: { message: "b 11", time: "2023-11-14T22:13:45Z" },
       });
     },
   );
