@@ -47,8 +47,10 @@ export interface Reach {
     readonly hasHandlers: boolean;
     readonly notified: readonly string[];
     readonly muted: readonly string[];
-    /** Those whose `match` fails with an error, as it does if the event lacks a tag or field. */
-    readonly undecided: readonly string[];
+    /** Names the handler and the delay of each path that is not muted. */
+    readonly openPaths: readonly string[];
+    /** True if any handler on the way has a `match`. */
+    readonly hasMatch: boolean;
   };
   /** True if a receiver has accepted the alert at this level since `startMs`, or it is acknowledged. */
   hasReached(event: RaisedEvent, startMs?: number): boolean;

@@ -3,8 +3,8 @@
  *
  * While a source fails, its health alert is copied to the topics of the held `deadman` nodes, once for
  * each receiver. A copy has the time of the health alert, so the copies of several members are one
- * event. The hold is refused if no health alert comes, or if the alert of any group would go to a
- * receiver that gets neither the health alert nor its copy.
+ * event. The hold is refused if no health alert comes, or if the copy may not take every path that
+ * the alert of a group would take.
  */
 
 import { type EventState, eventOf, type RaisedEvent } from "#alert/events/event.ts";
@@ -25,9 +25,9 @@ const GROUPS_PER_UPDATE = 250;
 
 interface Announcement {
   readonly cause: EventState;
-  /** The receivers of the health alert and of its copies. */
-  readonly reached: ReadonlySet<string>;
-  /** The groups whose receivers have not been compared with those yet. */
+  /** The open paths of the rule's copies. */
+  readonly paths: ReadonlySet<string>;
+  /** The groups whose paths have not been compared with those yet. */
   readonly unchecked: Group[];
 }
 
@@ -123,15 +123,15 @@ export class HeldDeadmen {
     );
     // All members choose the same topics.
     for (const deadman of deadmen.toSorted((a, b) => (a.task.id < b.task.id ? -1 : 1))) {
-      let [hasHandlers, isMatched] = [false, false];
-      const reached = new Set(notified);
+      let [hasHandlers, hasMatch] = [false, false];
+      const paths = new Set<string>();
       for (const topic of deadman.topics) {
         const copy = copyOf(cause, deadman.task, topic);
         const found = reach.receivers(copy);
         hasHandlers ||= found.hasHandlers;
+        hasMatch ||= found.hasMatch;
+        for (const path of found.openPaths) paths.add(path);
         const wanted = [...found.notified, ...found.muted];
-        isMatched ||= wanted.length > 0;
-        for (const receiver of wanted) reached.add(receiver);
         const skipped = wanted.filter((receiver) => notified.has(receiver));
         if (skipped.length === wanted.length || this.#copies.has(keyOf(copy.topic, copy))) continue;
         const tags = {
@@ -143,23 +143,23 @@ export class HeldDeadmen {
         for (const receiver of found.notified) notified.add(receiver);
       }
       if (deadman.hold === undefined) continue;
-      deadman.hold.isRefused = hasHandlers && !isMatched;
-      this.#announced.set(deadman.hold, { cause, reached, unchecked: [...deadman.hold.groups] });
+      // A `match` can test what only the real alerts have, such as their duration.
+      deadman.hold.isRefused = hasMatch || (hasHandlers && paths.size === 0);
+      this.#announced.set(deadman.hold, { cause, paths, unchecked: [...deadman.hold.groups] });
     }
   }
 
-  /** A copy has no host, so it misses the handlers and routes that match a group's tags. */
+  /** A copy has no host, so routes and silences can treat it differently from a group's alert. */
   #checkGroups({ hold, task, topics }: Deadman): void {
     const announcement = hold && this.#announced.get(hold);
     if (!announcement?.unchecked.length || hold?.isRefused !== false) return;
-    const { cause, reached, unchecked } = announcement;
+    const { cause, paths, unchecked } = announcement;
     const reach = this.#deps.reach();
     hold.isRefused = unchecked.splice(0, GROUPS_PER_UPDATE).some(({ series }) =>
       topics.some((topic) => {
         const tags = withTeamLabel(series.tags(), task.team);
         const own = { ...copyOf(cause, task, topic), tags, name: "stats", taskName: task.id };
-        const { notified, undecided } = reach.receivers(own);
-        return [...notified, ...undecided].some((receiver) => !reached.has(receiver));
+        return reach.receivers(own).openPaths.some((path) => !paths.has(path));
       }),
     );
   }

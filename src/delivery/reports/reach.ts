@@ -35,21 +35,19 @@ export function reachOf(context: FullContext): Reach {
       const matched = paths.filter(
         ({ handler, recipient }) => recipient.isNotified !== false && handler.passesTo.length === 0,
       );
-      const {
-        notified = [],
-        muted = [],
-        undecided = [],
-      } = Object.groupBy(matched, (path) => {
-        if (path.recipient.isNotified === undefined) return "undecided";
-        return mutingOn(context, path) === undefined ? "notified" : "muted";
-      });
+      const { notified = [], muted = [] } = Object.groupBy(matched, (path) =>
+        mutingOn(context, path) === undefined ? "notified" : "muted",
+      );
       const hashes = (some: readonly Path[]) =>
         some.flatMap((path) => path.handler.receiverHashes(path.event));
       return {
         hasHandlers: paths.length > 0 || context.routing.isRouted(event.topic),
         notified: hashes(notified),
         muted: hashes(muted),
-        undecided: hashes(undecided),
+        openPaths: notified.map(
+          ({ recipient: one }) => `${one.topic} ${one.handler} ${one.afterMs}`,
+        ),
+        hasMatch: paths.some(({ recipient }) => recipient.condition !== ""),
       };
     },
     hasReached: (event, startMs = Number.NEGATIVE_INFINITY) =>

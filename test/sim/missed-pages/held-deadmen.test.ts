@@ -14,16 +14,19 @@ afterEach(() => {
 const SCRIPT = `batch|querySQL('''SELECT host, max(v) AS value FROM cpu WHERE dc = 'eu' AND t >= $start GROUP BY host''')
   .period(1m).every(20s).tags('host')|deadman(0.0, 1m).stateChangesOnly()`;
 
-/** Health alerts go to the chat, and `route` takes the alerts of two rules, unless a handler has `match`. */
+/** Health alerts go to the chat, and `route` takes the alerts of two rules. With `match`, two handlers do. */
 function duringOutage(members: number, route: string, match?: string): Chain {
   const chain = new Chain({ kind: "posted", members, seed: 1, hasHealthRoute: true });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.start();
   chain.route(route);
-  const options = { type: "webhook", config: { url: "http://hooks.test/pager" } };
-  const handler = spec({ topic: "ops", id: "hook", kind: INTEGRATION_KIND, match, options });
-  if (match) chain.call(({ tasks }) => tasks.handlers.create(handler));
-  const script = match ? `${SCRIPT}.topic('ops')` : SCRIPT;
+  for (const [id, own] of Object.entries(match === undefined ? {} : { chat: "", pager: match })) {
+    const options = { type: "webhook", config: { url: `http://hooks.test/${id}` } };
+    const handler = spec({ topic: "ops", id, kind: INTEGRATION_KIND, match: own, options });
+    chain.call(({ tasks }) => tasks.handlers.create(handler));
+  }
+  const script =
+    match === undefined ? SCRIPT : SCRIPT.replace("stateChangesOnly()", "topic('ops')");
   for (const id of ["one", "two"]) {
     const task = { id, script, templateId: "", vars: {}, status: "enabled", cluster: true };
     chain.call(({ tasks }) => tasks.tasks.create({ ...task, dbrps: [{ db: "db", rp: "rp" }] }));
@@ -82,10 +85,19 @@ test("a route for other hosts does not keep a deadman from being held", () => {
 });
 
 test.each([
+  ["a slower one", "group_wait: 10m"],
+  ["a muted one", "mute_time_intervals: [always]"],
+])("a deadman fires if its hosts have a route to the pager, and the copy takes %s", (_, how) => {
+  const routes = `[{matchers: ['host =~ ".+"']}, {matchers: ['host = ""'], ${how}}]`;
+  const chain = duringOutage(1, `receiver: pager, routes: ${routes}`);
+  expect(about(chain, "is dead")).toContain("firing one");
+});
+
+test.each([
   [`"host" != ''`, true],
-  ["taskName() == 'one'", true],
-  ["level() == CRITICAL", false],
-])("with a handler whose match is %s, a deadman fires: %p", (match, fires) => {
+  ["alertDuration() > 15s", true],
+  ["", false],
+])("with a handler whose match is %p, a deadman fires: %p", (match, fires) => {
   const chain = duringOutage(1, `receiver: "null"`, match);
   expect(about(chain, "is dead").length > 0).toBe(fires);
   // The chat gets the health alert itself.
