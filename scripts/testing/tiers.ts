@@ -214,7 +214,8 @@ function groupOf(folder: string, groups: readonly (readonly string[])[]): string
  */
 export function folderOf(file: string): string {
   return (
-    /^test\/(sim\/(edits|histories|paging|reference)|engine\/(nodes|overload)|[^/]+)\//.exec(file)?.[0] ??
-    file
+    /^test\/(sim\/(edits|histories|paging|reference)|engine\/(nodes|overload)|[^/]+)\//.exec(
+      file,
+    )?.[0] ?? file
   );
 }

@@ -9,7 +9,7 @@ import { hash52 } from "#lib/hash.ts";
 import type { Check, Outcome } from "./calls/check-tasks.ts";
 import { markOf } from "./evidence.ts";
 import type { Gap } from "./gap.ts";
-import { RESPONSE_WAIT_MS, SILENT_AFTER_MS } from "./limits.ts";
+import { DEADMAN_LEAD_MS, RESPONSE_WAIT_MS, SILENT_AFTER_MS } from "./limits.ts";
 import { isBehind, type PeerReplica, type Replica } from "./replica.ts";
 import type { Claim, Witness } from "./verdict.ts";
 
@@ -135,11 +135,13 @@ export function witnessOf(held: HeldEvent, peer: PeerReplica, self: MemberId): W
   const earlierMs = evidence?.earlierMs ?? Number.NaN;
   const outcome = evidence?.outcome ?? "none";
   const isHeld = outcome !== "published" && outcome !== "dropped";
-  // A `deadman` that has got no point says nothing against a recovery that points have caused here.
-  const isRecovery = proposal.isDeadman && proposal.event.level < proposal.previousLevel;
-  const isUninformed = isRecovery && peer.lastTime === 0 && replica.input?.log.last !== undefined;
+  // Only points show that a sender is alive, so a `deadman` trusts the member that still gets them.
+  const ownMs = replica.input?.log.last?.time ?? 0;
+  const leadMs = proposal.isDeadman ? peer.lastTime - ownMs : 0;
+  const isUninformed = leadMs < -DEADMAN_LEAD_MS && proposal.event.level < proposal.previousLevel;
+  const standing = standingOf(held, peer);
   return {
-    standing: standingOf(held, peer),
+    standing: leadMs > DEADMAN_LEAD_MS && standing === "behind" ? "equal" : standing,
     isFirst: evidence !== undefined && member < self,
     sharing: replica.sharingWith(member),
     reach: reachOf(held, peer),
@@ -152,21 +154,18 @@ export function witnessOf(held: HeldEvent, peer: PeerReplica, self: MemberId): W
 }
 
 /**
- * True for the event of a `deadman` whose points reach only a peer, which then decides alone. That
- * outlasts the peer's restart, but not its death. Records the responses in the replica.
+ * Returns who decides the event of a `deadman` that has got no point here. A peer that has got points
+ * does so alone. While that peer does not respond, it may only be restarting.
  */
-export function leavesToPeer(
+export function deciderOf(
   { proposal, replica, responses }: HeldEvent,
   members: readonly MemberId[],
-  nowMs: number,
-): boolean {
-  if (!proposal.isDeadman || replica.task.received > 0) return false;
+): "this member" | "a peer" | "an absent peer" {
+  if (!proposal.isDeadman || replica.task.received > 0) return "this member";
   const fed = members.flatMap((id) => responses.get(id)?.peer ?? []).filter((one) => one.lastTime);
-  if (fed.length === 0) return nowMs - replica.peerPointsMs < 2 * replica.memoryMs;
+  if (fed.length === 0) return replica.hasFedPeer ? "an absent peer" : "this member";
   // A group that only this member knows belongs to a sender of its own.
-  const isTheirs = !replica.hasInput || fed.some(({ view }) => view);
-  if (isTheirs) replica.peerPointsMs = nowMs;
-  return isTheirs;
+  return !replica.hasInput || fed.some(({ view }) => view) ? "a peer" : "this member";
 }
 
 /** Combines a member's response with what its earlier ones have shown. */

@@ -14,6 +14,12 @@ export const SAMPLED_INPUTS_MAX = 1_000;
 /** After this many comparisons in a row without a common point, a peer has other data. */
 export const MISMATCHES_MAX = 3;
 
+/** A `deadman` waits this long for the return of the only member that gets its points. */
+export const FED_PEER_WAIT_MS = 30_000;
+
+/** A member whose last point is this much newer than a peer's knows better whether a sender is alive. */
+export const DEADMAN_LEAD_MS = 10_000;
+
 /** Other partitions are asked at this interval about the senders that have stopped here. */
 export const MOVED_CHECK_MS = 10_000;
 

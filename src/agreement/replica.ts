@@ -52,8 +52,8 @@ export class Replica {
   nextTransferMs = 0;
   /** True until the task has got a peer's state for the first time, or has found that there is none. */
   isStarting = true;
-  /** When a peer last responded that points have reached its task. */
-  peerPointsMs = Number.NEGATIVE_INFINITY;
+  /** True once the event of a `deadman` was left to a peer, because only that peer got points. */
+  hasFedPeer = false;
   /** True while the cause of the gap persists. */
   #isGapOpen = false;
 

@@ -356,9 +356,9 @@ describe.each([
   });
 
   test("fires if that member stays down, and reports the next outage after its return", () => {
-    const faults = [fault("kill", 1, 20, 700)];
-    expect(sent({ faults }, 690)).toEqual([expect.stringMatching(/: CRITICAL$/)]);
-    const all = sent({ faults, valueAt: dies(760) }, 790);
+    const faults = [fault("kill", 1, 20, 90)];
+    expect(sent({ faults }, 65)).toEqual([expect.stringMatching(/: CRITICAL$/)]);
+    const all = sent({ faults, valueAt: dies(150) }, 180);
     if (name === "grouped") expect(all).toContain("t a: CRITICAL");
     else expect(all).toEqual([expect.stringMatching(/: CRITICAL,OK,CRITICAL$/)]);
   });
@@ -369,6 +369,17 @@ describe.each([
     const real = sent({ faults, valueAt: dies(100) }, 120);
     expect(real).toEqual(
       Array(name === "grouped" ? 3 : 1).fill(expect.stringMatching(/: CRITICAL$/)),
+    );
+  });
+
+  test("reports the real outage after its senders have moved to that member, which restarts", () => {
+    const moved = { gets: (member, _host, second) => member === (second < 20 ? 0 : 1) };
+    const plan = { ...moved, faults: [fault("kill", 1, 40, 52)] };
+    // No member gets a point during the restart, so one alert is true.
+    for (const history of sent(plan, 80)) expect(history).toEndWith(": CRITICAL,OK");
+    const real = sent({ ...plan, valueAt: dies(80) }, 100);
+    expect(real.filter((history) => history.endsWith("CRITICAL"))).toHaveLength(
+      name === "grouped" ? 3 : 1,
     );
   });
 
