@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { RESPONSE_CACHE_MS } from "#http/limits.ts";
 import { accessibilityViolations, browserMissing, openPage } from "#scripts/lab/browser.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
 
@@ -217,6 +218,8 @@ describe.skipIf(missing !== undefined)(`changes ${missing ?? ""}`, () => {
       await page.getByText(/someone else has changed it/).waitFor();
       expect(await last()).toEqual(edit);
 
+      // The server briefly caches the lists that pages poll, so a reload could show the old version.
+      await Bun.sleep(RESPONSE_CACHE_MS);
       await page.reload();
       await ask();
       const sent = page.waitForResponse(
