@@ -162,7 +162,9 @@ export function deciderOf(
   members: readonly MemberId[],
 ): "this member" | "a peer" | "an absent peer" {
   if (!proposal.isDeadman || replica.task.received > 0) return "this member";
-  const fed = members.flatMap((id) => responses.get(id)?.peer ?? []).filter((one) => one.lastTime);
+  const fed = members
+    .flatMap((id) => responses.get(id)?.peer ?? [])
+    .filter(({ lastTime, version }) => lastTime > 0 && version === replica.task.version);
   if (fed.length === 0) return replica.hasFedPeer ? "an absent peer" : "this member";
   // A group that only this member knows belongs to a sender of its own.
   return !replica.hasInput || fed.some(({ view }) => view) ? "a peer" : "this member";

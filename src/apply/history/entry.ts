@@ -62,7 +62,7 @@ export const changePacks = sharedRecord<Pack>({
   name: "changes",
   idOf: ({ id }) => id,
   schema: Pack,
-  // The rest is room for the changes that are made until old ones are deleted.
+  // The margin is for the changes that are made until old ones are deleted.
   countMax: 2 * CHANGE_PACKS_MAX,
   lengthMax: APPLY_SHARED_LENGTH_MAX,
 });
