@@ -123,9 +123,7 @@ describe.skipIf(missing !== undefined)(`a backtest estimate ${missing ?? ""}`, (
     const refusal = { error: "16 backtests are waiting", message: "16 backtests are waiting" };
     let asked = 0;
     await page.route(/\/backtests$/, async (route) => {
-      const body = route.request().postData() ?? "";
-      // On a slow machine, the editor backtests its sample script before the test has typed.
-      const isExact = body.includes('"name"') && body.includes("'disk'");
+      const isExact = (route.request().postData() ?? "").includes('"name"');
       if (isExact && asked++ === 0) await route.fulfill({ status: 500, json: refusal });
       else await route.continue();
     });

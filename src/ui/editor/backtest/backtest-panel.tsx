@@ -35,7 +35,9 @@ export function BacktestPanel(props: Props) {
   const { report, backtestRequest, error } = backtest;
   const marks = useMarks(report?.start, report?.stop);
   const hasInput = report !== undefined && report.start !== "";
-  const isShown = hasInput && alert !== undefined && outcome !== undefined && error === undefined;
+  // After a failure, only the estimate of the same script is still true.
+  const isCurrent = error === undefined || backtest.isEstimate;
+  const isShown = hasInput && alert !== undefined && outcome !== undefined && isCurrent;
   return (
     <section class="backtest" aria-label="Backtest">
       <div>

@@ -154,11 +154,11 @@ export function useBacktest(
       } catch (thrown) {
         const error = thrown as ApiError;
         // Keep the previous result only if it is for the same data.
-        change(({ backtestRequest: last }) =>
-          last?.choice === choice
-            ? { backtestRequest: last, error, isRunning: false }
-            : { ...NOTHING, error },
-        );
+        change(({ backtestRequest: last, isEstimate }) => {
+          if (last?.choice !== choice) return { ...NOTHING, error };
+          const isOwn = JSON.stringify(last) === JSON.stringify(backtestRequest);
+          return { error, isRunning: false, isEstimate: isEstimate && isOwn };
+        });
       } finally {
         clearInterval(timer);
       }
