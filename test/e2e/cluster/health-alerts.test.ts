@@ -82,7 +82,8 @@ told("every trouble is told once, and its end", async () => {
   const dbrps = [{ db: "d", rp: "r" }];
   await post("/tasks", { id: "broken", type: "stream", dbrps, script, status: "enabled" });
   const reader = { id: "reader", type: "stream", dbrps: [{ db: "quiet", rp: "r" }] };
-  await post("/tasks", { ...reader, script: "stream|from()", status: "enabled" });
+  // Only the first member gets its points.
+  await post("/tasks", { ...reader, script: "stream|from()", status: "enabled", cluster: false });
   const quiet = (): Promise<unknown> =>
     fetch(`${api}/write?db=quiet&rp=r`, { method: "POST", body: "m v=1" });
   await quiet();
