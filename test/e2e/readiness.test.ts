@@ -356,6 +356,10 @@ test("a contact method that cannot be used and a rule without data get no tick",
 
 /** Returns the findings and the information about the rule `all-hosts` under this receiver. */
 async function notesUnder(receiver, route = "", more = "") {
+  // A firing alert would be sent to the receiver, and a failed attempt also removes the tick.
+  const isResolved = async () => (await api("GET", "alerts/topics/all-hosts")).level === "OK";
+  if (!(await isResolved())) await write(hosts(1, START + 3));
+  await until("the recoveries", isResolved);
   await saveRoutes(
     `{matchers: [alertname = all-hosts], receiver: tested${route}},`,
     `- {name: tested, ${receiver}}\n${more}`,
@@ -448,7 +452,7 @@ test("of two scripts that call the same service, only the one with an invalid ad
   const topics = { "good-inline": "ops", "typo-inline": "on call" };
   for (const [id, topic] of Object.entries(topics))
     await saveRule(id, ".groupBy('host')", { topic: `.ntfy().topic('${topic}')` });
-  await write(hosts(1, START + 3));
+  await write(hosts(1, START + 4));
   const own = (await readiness()).rules.filter(({ name }) => name in topics);
   expect(own.map(({ name, wakes }) => `${name} ${wakes}`)).toEqual([
     "typo-inline no",
