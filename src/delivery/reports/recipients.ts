@@ -18,9 +18,29 @@ import { testEventOf } from "../receivers/handler-tests.ts";
 export interface Path {
   readonly handler: ActiveHandler;
   readonly event: RaisedEvent;
+  /** Computed on first use, because a rota needs a forecast. */
   readonly recipient: Recipient;
   /** The handler that has published the alert to this one's topic. */
   readonly via?: Path | undefined;
+}
+
+function pathTo(
+  context: DeliveryContext,
+  handler: ActiveHandler,
+  event: RaisedEvent,
+  via?: Path,
+  routeWaitMs?: number,
+): Path {
+  let known: Recipient | undefined;
+  return {
+    handler,
+    event,
+    via,
+    get recipient(): Recipient {
+      known ??= recipientOf(context, handler, event, routeWaitMs);
+      return known;
+    },
+  };
 }
 
 export function recipientsOf(context: DeliveryContext, event: RaisedEvent): readonly Recipient[] {
@@ -35,10 +55,9 @@ export function pathsOf(
 ): readonly Path[] {
   const inline =
     byTask.get(event.taskName)?.filter(({ identity }) => identity.shownIn === event.topic) ?? [];
-  const ofScript = inline.map((handler) => {
-    const copy = { ...event, topic: handler.log.topic, shownIn: event.topic };
-    return { handler, event: copy, recipient: recipientOf(context, handler, copy) };
-  });
+  const ofScript = inline.map((handler) =>
+    pathTo(context, handler, { ...event, topic: handler.log.topic, shownIn: event.topic }),
+  );
   return [...ofTopic(context, event, new Set()), ...ofScript];
 }
 
@@ -68,12 +87,13 @@ function* ofTopic(
     const route = routed && routing.routeOf(routed, event.topic, event);
     if (!route) continue;
     const waitMs = routed.groups || routed.pages ? route.groupWaitMs : 0;
-    yield { handler, event, via, recipient: recipientOf(context, handler, event, waitMs) };
+    yield pathTo(context, handler, event, via, waitMs);
   }
   for (const handler of registry.of(event.topic).filter((one) => isListed(one) && !one.routed)) {
-    const path = { handler, event, via, recipient: recipientOf(context, handler, event) };
+    const path = pathTo(context, handler, event, via);
     yield path;
-    for (const topic of path.recipient.isNotified === false ? [] : handler.passesTo)
+    if (handler.passesTo.length === 0 || path.recipient.isNotified === false) continue;
+    for (const topic of handler.passesTo)
       yield* ofTopic(context, { ...event, topic, hops: event.hops + 1 }, seen, path);
   }
 }
