@@ -1,5 +1,6 @@
 /** Runs `export`: reads a server or backup, writes the files, and reports what it has kept. */
 
+import type { DefinitionOwner } from "#api/definitions.ts";
 import { definitionsOf } from "#definitions/actual.ts";
 import { withoutOrigin } from "#definitions/exported-routes.ts";
 import { compileGlob } from "#lib/glob.ts";
@@ -50,8 +51,9 @@ export async function exportTo(
     throw new UsageError(
       "A backup cannot be exported by team. Use -only, and a directory without a team.",
     );
+  const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
   const from = await (backup === undefined
-    ? fromServer(context, team)
+    ? fromServer(context, team, owners)
     : fromBackup(context, backup, only));
   const source = backup === undefined ? "the server" : "the backup";
   const rules = args.rules === true;
@@ -76,7 +78,6 @@ export async function exportTo(
   const paths = (wanted: Outcome) => having(wanted).map(({ path }) => path);
   const conflicting = CONFLICTS.flatMap(having);
   const conflicts = conflicting.map((one) => conflictText(one, source));
-  const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
   const teams = new Set(owners.flatMap((one) => one.team ?? []));
   const left = paths("unknown");
   report(
@@ -123,9 +124,10 @@ function conflictText({ actual, name, outcome, path, sides }: Decision, source: 
 async function fromServer(
   { api, environment }: CommandContext,
   team: string | undefined,
+  owners: readonly DefinitionOwner[],
 ): Promise<ExportSource> {
   const nowMs = environment.nowMs();
-  const own = await readServer(api, nowMs, team);
+  const own = await readServer(api, nowMs, team, owners);
   // The tasks of a team are cluster tasks.
   const others = team === undefined ? await readOtherMembers(api) : [];
   const { definitions, warnings } = withLocalDefinitions(own, others, nowMs);

@@ -39,15 +39,15 @@ export async function writeFiles(
 ): Promise<readonly string[]> {
   const { hasSecrets } = await import("#daemon/offline/redact-file.ts");
   fileCall(directory, () => mkdirSync(directory, { recursive: true }));
-  const copies = [...changes.keys()]
-    .filter((path) => existsSync(join(directory, path)))
-    .map((path) => keepCopy(directory, path));
+  const existing = new Set(changes.keys().filter((path) => existsSync(join(directory, path))));
+  const copies = [...existing].map((path) => keepCopy(directory, path));
+  const folders = new Set(changes.keys().map((path) => dirname(join(directory, path))));
+  for (const folder of folders) fileCall(folder, () => mkdirSync(folder, { recursive: true }));
   for (const [path, text] of changes) {
     const file = join(directory, path);
     fileCall(file, () => {
       if (text === undefined) return rmSync(file);
-      mkdirSync(dirname(file), { recursive: true });
-      const old = localText(directory, path);
+      const old = existing.has(path) ? localText(directory, path) : undefined;
       // A file that already had secrets keeps the permissions that its owner has chosen.
       const isPrivate = hasSecrets(path, text) && (old === undefined || !hasSecrets(path, old));
       if (isPrivate && old !== undefined) chmodSync(file, OWNER_ONLY);
