@@ -25,8 +25,8 @@ export function selectionOf(
 }
 
 /**
- * By the hash of the stored row, until the next full garbage collection. Each apply reads all tasks, and evaluates
- * the script of each definition that it has not seen yet.
+ * By the hash of the stored row, until the next full garbage collection. Each apply reads all tasks,
+ * and evaluates the script of each definition that it has not seen yet.
  */
 const recentTasks = new WeakMap<DefinitionServices, WeakRef<Map<string, Definition>>>();
 
