@@ -47,6 +47,7 @@ export async function pairDefinitions(
   directory: string,
   actual: readonly Definition[],
   { nowMs, source, team }: PairOptions,
+  isApplied: boolean,
 ): Promise<readonly Pair[]> {
   const files = source && (await readValidFiles({ ...source, routesPath: undefined }, nowMs));
   const read =
@@ -56,6 +57,10 @@ export async function pairDefinitions(
   const ruleFiles = new Map(
     read.flatMap(({ isRule, path }) => (isRule ? [[ruleFileOfPath(path), fileOfRule(path)]] : [])),
   );
+  // A backup job empties its folders, so only an applied directory can delete a folder's last file.
+  const folders = isApplied
+    ? files?.kinds
+    : new Set(read.map(({ isRule, kind }) => (isRule ? "rule" : kind)));
   const usual = filePaths(actual);
   const free = filePaths(
     [...onServer].flatMap(([id, one]) => (inFiles.has(id) ? [] : one)),
@@ -81,8 +86,7 @@ export async function pairDefinitions(
     });
     const paths = (): readonly string[] =>
       local?.isRule ? [fileOfRule(path)] : existingFiles(directory, path);
-    const hasFolder =
-      files?.kinds.has(subject.kind) || (ruleFile !== "" && files?.kinds.has("rule"));
+    const hasFolder = folders?.has(subject.kind) || (ruleFile !== "" && folders?.has("rule"));
     return [
       {
         // Silences can share a key.

@@ -21,7 +21,7 @@ export interface Sides {
   readonly isCurrent: boolean;
   /** True if the user has asked for the server's version of this file. */
   readonly isNamed: boolean;
-  /** False if a missing file does not ask for a deletion, as after emptying the directory. */
+  /** False if a missing file does not ask for a deletion, as after emptying its folder. */
   readonly isPrunable: boolean;
   /** True for a rule that belongs in an existing rule file, which a reset can take it out of. */
   readonly isInRuleFile?: boolean;

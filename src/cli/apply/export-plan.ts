@@ -85,7 +85,7 @@ export async function planExport(
   const { api, definitions, routes } = from;
   const named = only?.replace(/\.(tick|ya?ml)$/, "");
   const isSelected = named === undefined ? () => true : compileGlob(named);
-  const { historyOf, knownIds } = readHistories(directory, from);
+  const { historyOf, isApplied, knownIds } = readHistories(directory, from);
   const source = existsSync(directory) ? await sourceOf(directory, api) : undefined;
   const options = { nowMs, source, team };
   // A backup is restored, not merged: the history of the files says nothing about it.
@@ -93,7 +93,7 @@ export async function planExport(
     api ? mergeVerdict(sides, history) : verdictOf({ ...sides, isNamed: true }, history);
 
   const decided = new Map<Pair, Decision>();
-  const pairs = await pairDefinitions(directory, definitions, options);
+  const pairs = await pairDefinitions(directory, definitions, options, isApplied);
   const renamedKinds = kindsWithNewFiles(pairs, historyOf);
   let skipped = 0;
   for (const pair of pairs) {
@@ -176,7 +176,8 @@ function readHistories(path: string, { lacksMembers = false, versions }: ExportS
       exists: versions === undefined || existing.has(id) || (isLocal && lacksMembers),
     };
   };
-  return { historyOf, knownIds: [...(record?.keys() ?? []), ...applied.keys()] };
+  const isApplied = applied.values().some((one) => one.directory === directory);
+  return { historyOf, isApplied, knownIds: [...(record?.keys() ?? []), ...applied.keys()] };
 }
 
 /**

@@ -157,6 +157,25 @@ test("a nightly copy follows applies and deletions, also if it is emptied before
   expect(world.read("night/people/eva.yaml")).toContain("Evi");
 });
 
+test("a nightly copy gets the files of a folder that was emptied, but not one deleted file", async () => {
+  await using world = await applied({ ...PEOPLE, "rules/r.yml": RULES });
+  await world.run("export DIR/night");
+  world.remove("night/people/ben.yaml");
+  await world.run("export DIR/night");
+  expect(world.read("night/people/ben.yaml")).toBeUndefined();
+  world.remove("night/people/eva.yaml");
+  await world.run("export DIR/night");
+  expect(world.read("night/people/ben.yaml")).toContain("id: ben");
+  expect(world.read("night/people/eva.yaml")).toContain("Eva");
+});
+
+test("the last file of a folder stays deleted in the directory that is applied", async () => {
+  await using world = await applied({ ...PEOPLE, "rules/r.yml": RULES });
+  for (const path of Object.keys(PEOPLE)) world.remove(`git/${path}`);
+  expect((await world.run("export DIR/git")).out).toContain("skipped people/eva");
+  expect(world.read("git/people/eva.yaml")).toBeUndefined();
+});
+
 test("an export from another cluster removes nothing, and keeps a copy of what it overwrites", async () => {
   await using world = await applied(PEOPLE);
   await world.run("export DIR/git");
