@@ -23,7 +23,7 @@ jobs:
           - tier: ${{ github.event_name != 'schedule' && '--soak 20' || 'none' }}
     # The tests install servers from Debian's packages and create network namespaces.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

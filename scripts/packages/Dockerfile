@@ -1,7 +1,7 @@
 # From the repository root: docker build -f scripts/packages/Dockerfile -t kapacitor .
 # Add --target alertmanager for an image that replaces Alertmanager's.
 
-FROM docker.io/library/node:22.16.0-bookworm AS build
+FROM docker.io/library/node:26-bookworm AS build
 WORKDIR /src
 COPY . .
 RUN ./scripts/build
