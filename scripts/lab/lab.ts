@@ -270,7 +270,8 @@ ${options.config ?? ""}
 export interface CommandResult {
   readonly stdout: string;
   readonly stderr: string;
-  readonly code: number;
+  /** `null` if a signal ended the command. */
+  readonly code: number | null;
 }
 
 /** Runs the binary like a user would: `cli("kapacitor", "-url", …)`. */

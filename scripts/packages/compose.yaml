@@ -25,19 +25,19 @@ services:
   kapacitor-1:
     <<: *member
     hostname: kapacitor-1
-    environment: {<<: *environment, KAPACITOR_HOSTNAME: kapacitor-1}
+    environment: { <<: *environment, KAPACITOR_HOSTNAME: kapacitor-1 }
     ports: ["127.0.0.1:9092:9092"]
     volumes: ["data-1:/var/lib/kapacitor", "./alerts:/etc/kapacitor/load:ro"]
   kapacitor-2:
     <<: *member
     hostname: kapacitor-2
-    environment: {<<: *environment, KAPACITOR_HOSTNAME: kapacitor-2}
+    environment: { <<: *environment, KAPACITOR_HOSTNAME: kapacitor-2 }
     ports: ["127.0.0.1:9192:9092"]
     volumes: ["data-2:/var/lib/kapacitor", "./alerts:/etc/kapacitor/load:ro"]
   kapacitor-3:
     <<: *member
     hostname: kapacitor-3
-    environment: {<<: *environment, KAPACITOR_HOSTNAME: kapacitor-3}
+    environment: { <<: *environment, KAPACITOR_HOSTNAME: kapacitor-3 }
     ports: ["127.0.0.1:9292:9092"]
     volumes: ["data-3:/var/lib/kapacitor", "./alerts:/etc/kapacitor/load:ro"]
 

@@ -79,7 +79,7 @@ export class StateTransfer {
     const startMs = clock.monoMs();
     let left = replicas;
     try {
-      for (let before = Number.POSITIVE_INFINITY; left.length > 0 && left.length < before; ) {
+      for (let before = Number.POSITIVE_INFINITY; left.length > 0 && left.length < before;) {
         before = left.length;
         await this.#fetchSome(member, left.slice(0, CHECKS_PER_CALL_MAX));
         left = left.filter(({ task, status }) => task.isRunning && status === "fetching");

@@ -102,7 +102,7 @@ export class IncomingTransfer {
   }
 
   async #read(request: Omit<StateRequest, "offset" | "transfer">): Promise<string> {
-    for (let text = ""; ; ) {
+    for (let text = ""; ;) {
       const payload = { ...request, offset: text.length, transfer: this.#id };
       const options = { payload, timeoutMs: TRANSFER_TIMEOUT_MS };
       const { slice, length } = await callPeer(this.#rpc, fetchTaskState, this.#member, options);

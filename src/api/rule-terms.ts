@@ -24,8 +24,7 @@ export const OPERATOR_WORDS: Readonly<Record<Operator, string>> = {
 
 /** UTF-16 indices in the script, or the name of a var whose value comes from outside. */
 export type NumberPosition =
-  | { readonly from: number; readonly to: number }
-  | { readonly var: string };
+  { readonly from: number; readonly to: number } | { readonly var: string };
 
 export interface Threshold {
   readonly operator: Operator;

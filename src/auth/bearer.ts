@@ -9,8 +9,7 @@ import { parseJson } from "#lib/formats/json.ts";
 import { BEARER_LENGTH_MAX } from "./limits.ts";
 
 export type BearerResult =
-  | { readonly ok: true; readonly username: string }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly username: string } | { readonly ok: false; readonly error: string };
 
 const ALGORITHMS = ["HS256", "HS384", "HS512"];
 

@@ -230,7 +230,7 @@ export function createFile(path: string): OutputFile {
   return {
     write(bytes) {
       fileCall(path, () => {
-        for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at);
+        for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
       });
     },
     close: () => closeSync(file),

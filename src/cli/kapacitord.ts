@@ -53,7 +53,7 @@ export const processShell: DaemonShell = {
 /** Writes synchronously, and ignores a closed pipe. */
 function writeAll(file: number, text: string): void {
   const bytes = Buffer.from(text);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     try {
       at += writeSync(file, bytes, at);
     } catch (error) {

@@ -182,14 +182,15 @@ function awaitConnack(connection: Connection): Promise<void> {
   });
 }
 
-/** The only CONNACK error code that is retryable. */
-const SERVER_UNAVAILABLE = 3;
+/**
+ * The CONNACK codes that a retry cannot change. Code 3, "server unavailable", and the library's
+ * codes for a malformed response are retryable.
+ */
+const REFUSALS: ReadonlySet<number | undefined> = new Set([1, 2, 4, 5]);
 
 function asSendError(error: unknown): SendError {
   if (error instanceof SendError) return error;
-  const code = numberOf(error, "code");
-  const isPermanent = code !== undefined && code > 0 && code !== SERVER_UNAVAILABLE;
-  return isPermanent
+  return REFUSALS.has(numberOf(error, "code"))
     ? permanentError(networkErrorText(error), error)
     : retryableError(networkErrorText(error), error);
 }

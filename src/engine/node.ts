@@ -333,7 +333,7 @@ const passedOn = new WeakMap<NodeDefinition, EdgeType>();
 export function outputType(definition: NodeDefinition): EdgeType {
   const passing: NodeDefinition[] = [];
   let type: EdgeType | undefined;
-  for (let node: NodeDefinition | undefined = definition; type === undefined; ) {
+  for (let node: NodeDefinition | undefined = definition; type === undefined;) {
     const provides: NodeDefinition["type"]["provides"] | undefined = node?.type.provides;
     if (node === undefined) type = "stream";
     else if (provides === "stream" || provides === "batch") type = provides;

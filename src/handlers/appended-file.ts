@@ -37,7 +37,7 @@ export class AppendedFile {
   async #write(line: Buffer, signal: AbortSignal): Promise<void> {
     const file = await this.#open();
     try {
-      for (let at = 0; at < line.length; ) {
+      for (let at = 0; at < line.length;) {
         signal.throwIfAborted();
         at += await writeSome(file, line.subarray(at));
       }

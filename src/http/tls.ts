@@ -12,7 +12,7 @@ import { ConfigError } from "#config/config-error.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 
-/** For `Bun.serve({ tls })`. Versions are TLS wire numbers: the runtime takes them, its types do not name them. */
+/** For `Bun.serve({ tls })`. */
 export interface ServerTls {
   /** PEM with the chain. */
   readonly cert: string;
@@ -22,14 +22,18 @@ export interface ServerTls {
    * OpenSSL names joined by colons. The default is the runtime's list, which has no weak ciphers.
    */
   readonly ciphers?: string;
-  readonly minVersion: number;
-  readonly maxVersion: number;
+  readonly minVersion: SecureVersion;
+  readonly maxVersion: SecureVersion;
 }
 
-const VERSIONS = ["1.0", "1.1", "1.2", "1.3"] as const;
-const FIRST_VERSION = 0x0301;
-const TLS_1_2 = 0x0303;
-const TLS_1_3 = 0x0304;
+/** The versions of the configuration, with the runtime's names. */
+const VERSIONS = {
+  "1.0": "TLSv1",
+  "1.1": "TLSv1.1",
+  "1.2": "TLSv1.2",
+  "1.3": "TLSv1.3",
+} as const;
+type Version = keyof typeof VERSIONS;
 
 /** Maps Go's names to OpenSSL's, for the suites that the runtime supports. */
 const CIPHERS: Readonly<Record<string, string>> = {
@@ -72,15 +76,7 @@ export function emailTls(config: DaemonConfig): SecureContextOptions | undefined
   const { certificate, "private-key": privateKey } = config["email-input"];
   const pair =
     certificate === "" ? serverTls(config) : readPair("email-input", certificate, privateKey);
-  if (pair === undefined) return undefined;
-  const options = versionsAndCiphers(config.tls);
-  const nameOf = (version: number) => `TLSv${Number(formatVersion(version))}` as SecureVersion;
-  return {
-    ...pair,
-    ...options,
-    minVersion: nameOf(options.minVersion),
-    maxVersion: nameOf(options.maxVersion),
-  };
+  return pair && { ...pair, ...versionsAndCiphers(config.tls) };
 }
 
 type Section = "http" | "email-input";
@@ -155,17 +151,17 @@ function versionsAndCiphers(
     .map(opensslCipher);
   // If only TLS 1.3 suites are listed, older versions cannot be negotiated.
   const only13 = tls.ciphers.length > 0 && ciphers.length === 0;
-  const minVersion = only13 ? TLS_1_3 : versionOf(tls["min-version"], TLS_1_2);
-  const maxVersion = versionOf(tls["max-version"], TLS_1_3);
+  const minVersion = only13 ? "1.3" : versionOf(tls["min-version"], "1.2");
+  const maxVersion = versionOf(tls["max-version"], "1.3");
   if (minVersion > maxVersion)
     throw new ConfigError(
-      `section [tls]: min-version ${formatVersion(minVersion)} is above max-version ${formatVersion(maxVersion)}`,
+      `section [tls]: min-version ${minVersion} is above max-version ${maxVersion}`,
       { section: "tls", key: "min-version" },
     );
   return {
     ...(ciphers.length === 0 ? {} : { ciphers: [...new Set(ciphers)].join(":") }),
-    minVersion,
-    maxVersion,
+    minVersion: VERSIONS[minVersion],
+    maxVersion: VERSIONS[maxVersion],
   };
 }
 
@@ -178,16 +174,9 @@ function opensslCipher(name: string): string {
   });
 }
 
-/**
- * Converts `1.2` or `tls1.2` to its wire number. The configuration loader has validated the format.
- */
-function versionOf(text: string, fallback: number): number {
-  const at = VERSIONS.findIndex((version) => text.endsWith(version));
-  return at < 0 ? fallback : FIRST_VERSION + at;
-}
-
-function formatVersion(version: number): string {
-  return VERSIONS[version - FIRST_VERSION] ?? String(version);
+/** Reads `1.2` or `tls1.2`. The configuration loader has validated the format. */
+function versionOf(text: string, fallback: Version): Version {
+  return text === "" ? fallback : (text.slice(-3) as Version);
 }
 
 function configError(section: Section, name: string, problem: string): ConfigError {

@@ -113,7 +113,7 @@ function coverageOf(rota: Omit<Rota, "id">, window: Span): readonly Span[] {
   if (hours === undefined) return [{ from, until: period.until }];
   const end = Math.min(period.until, Math.max(window.until, from + WEEK_MS));
   const spans: Span[] = [];
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     const { isOpen, until } = hoursAt(hours, zone, at);
     if (isOpen) spans.push({ from: at, until: Math.min(until, end) });
     at = until;
@@ -191,7 +191,7 @@ function formatHours(ranges: readonly WeekRange[]): string | undefined {
     let end = start;
     while (isCovered(end)) end++;
     // A range of more than a day is split at each midnight.
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const midnight = at - (at % DAY_MINUTES) + DAY_MINUTES;
       const next = end - start <= DAY_MINUTES ? end : Math.min(end, midnight);
       add(at, next);

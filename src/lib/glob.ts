@@ -59,7 +59,7 @@ export function compileGlob(pattern: string): Glob {
 
 function readTokens(chars: readonly string[]): Token[] {
   const tokens: Token[] = [];
-  for (let at = 0; at < chars.length; ) {
+  for (let at = 0; at < chars.length;) {
     const char = chars[at] as string;
     if (char === "[") {
       at = readSet(chars, at + 1, tokens);

@@ -16,13 +16,7 @@
 import type { ApiErrorCode } from "./http/error-code.ts";
 
 export type RequestErrorReason =
-  | "invalid"
-  | "forbidden"
-  | "not-found"
-  | "changed"
-  | "unavailable"
-  | "overloaded"
-  | "failed";
+  "invalid" | "forbidden" | "not-found" | "changed" | "unavailable" | "overloaded" | "failed";
 
 export class RequestError extends Error {
   override name = "RequestError";

@@ -19,7 +19,7 @@ class Message {
   readonly #fields = new Map<number, (bigint | Uint8Array)[]>();
 
   constructor(bytes: Uint8Array) {
-    for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+    for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
       const [field, type] = reader.tag();
       const values = this.#fields.getOrInsert(field, []);
       if (type === WireType.Varint) values.push(BigInt(reader.uint64()));
@@ -49,7 +49,7 @@ class Message {
     for (const value of this.#fields.get(field) ?? []) {
       if (typeof value === "bigint") yield value;
       else
-        for (const reader = new BinaryReader(value); reader.pos < reader.len; )
+        for (const reader = new BinaryReader(value); reader.pos < reader.len;)
           yield BigInt(reader.uint64());
     }
   }
@@ -76,7 +76,7 @@ export function statePart(state: Uint8Array, key: "sil" | "nfl"): Uint8Array {
 }
 
 function* recordsOf(file: Uint8Array, now: Time): Generator<Message, void> {
-  for (const reader = new BinaryReader(file); reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(file); reader.pos < reader.len;) {
     const envelope = new Message(reader.bytes());
     if (envelope.time(2).ms > now.ms) yield envelope.message(1);
   }

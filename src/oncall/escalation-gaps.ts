@@ -44,7 +44,7 @@ export function escalationGaps(
   if (steps.length === 1 && (hasFallback || !rotasIn(records, steps).some(hasBreaks))) return [];
   const gaps: EscalationGap[] = [];
   const lastIndex = new Map<string, number>();
-  for (let from = span.from; from < span.until; ) {
+  for (let from = span.from; from < span.until;) {
     const duties = steps.map(({ people, rotas }): readonly Duty[] => [
       ...rotas.map((rota) => dutyAt(records, rota, from)),
       ...people.map((who) => {

@@ -24,7 +24,7 @@ export function rotaError(rota: Rota, known: KnownDefinitions): string | undefin
   }
   const all = known.rotas();
   const path = [rota.id];
-  for (let next = rota.rest; next !== undefined; ) {
+  for (let next = rota.rest; next !== undefined;) {
     if (next === rota.id) {
       return `rest: ${[...path, next].join(" → ")} is a cycle; remove rest from one of these rotas`;
     }

@@ -26,7 +26,7 @@ export function shiftsBetween(
   { from, until }: Span,
 ): readonly Shift[] {
   const shifts: Shift[] = [];
-  for (let at = from; at < until; ) {
+  for (let at = from; at < until;) {
     const shift = shiftAt(records, rota, at);
     const before = shifts.at(-1);
     if (before !== undefined && isSame(before, shift)) {
@@ -138,7 +138,7 @@ function endOfStint(records: ScheduleRecords, rota: string, first: Shift): numbe
 /** Yields the shifts within the rota's own hours, in order. */
 function* ownShifts(records: ScheduleRecords, rota: string, from: number): Generator<Shift> {
   const last = from + 2 * ONCALL_AHEAD_MAX_MS;
-  for (let at = from; at < last; ) {
+  for (let at = from; at < last;) {
     const shift = shiftAt(records, rota, at);
     if (shift.rota === rota && shift.turnOf !== undefined) yield shift;
     at = shift.until;

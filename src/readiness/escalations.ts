@@ -49,7 +49,7 @@ export function* turnsDuring(
   steps: NamedEscalation[1]["steps"],
   span: Span,
 ): Generator<Turns> {
-  for (let from = span.from; from < span.until; ) {
+  for (let from = span.from; from < span.until;) {
     let until = span.until;
     const turns = steps.flatMap(({ nextMs, people, rotas, waitMs = Number.POSITIVE_INFINITY }) => {
       const duties = rotas.map((rota) => dutyAt(records, rota, from));

@@ -111,7 +111,7 @@ export class WakingPaths {
   #worstOfWeek(reached: readonly Recipient[], routes: readonly Route[]): Outcome {
     const nowMs = this.#week.from;
     let worst: Outcome | undefined;
-    for (let ms = nowMs; ms < this.#week.until && worst?.wakes !== "no"; ) {
+    for (let ms = nowMs; ms < this.#week.until && worst?.wakes !== "no";) {
       const periods = reached.map((one) => this.#periodOf(one, routes, ms));
       const wakes = bestOf(periods.map((one) => one.wakes));
       if (worst === undefined || WAKES.indexOf(wakes) < WAKES.indexOf(worst.wakes))

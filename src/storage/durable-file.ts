@@ -14,7 +14,7 @@ export function writeFileDurably(path: string, content: Uint8Array, mode: number
   try {
     const file = openSync(temporary, "w", mode);
     try {
-      for (let at = 0; at < content.length; ) at += writeSync(file, content, at);
+      for (let at = 0; at < content.length;) at += writeSync(file, content, at);
       fsyncSync(file);
     } finally {
       closeSync(file);

@@ -23,15 +23,7 @@ export interface Position {
  * and leaves validation to the node. `node` accepts another pipeline node.
  */
 export type ParamType =
-  | "int"
-  | "float"
-  | "string"
-  | "bool"
-  | "duration"
-  | "lambda"
-  | "regex"
-  | "node"
-  | "any";
+  "int" | "float" | "string" | "bool" | "duration" | "lambda" | "regex" | "node" | "any";
 
 /** A value in a script. `int` and `duration` (nanoseconds) are canonical `Int64`s. */
 export type TickValue =
@@ -202,15 +194,7 @@ export type TaskType = "stream" | "batch";
 
 /** A variable as the API shows it (`vars`). */
 export type VarType =
-  | "bool"
-  | "int"
-  | "float"
-  | "string"
-  | "regex"
-  | "duration"
-  | "lambda"
-  | "star"
-  | "list";
+  "bool" | "int" | "float" | "string" | "regex" | "duration" | "lambda" | "star" | "list";
 
 export interface Var {
   readonly type: VarType;

@@ -124,7 +124,7 @@ export class ClusterTopics implements TopicReads {
     if (!this.#deps.isShared(topic)) return this.#inline.events(topic, minLevel);
     // A page can repeat an alert of the previous one, if another owner has taken over.
     const states = new Map<string, EventState>();
-    for (let from: number | undefined = 0; from !== undefined; ) {
+    for (let from: number | undefined = 0; from !== undefined;) {
       const response = await this.#fromOwner(topic, { what: "events", topic, minLevel, from });
       if (response === undefined) {
         if (minLevel === OK) await this.#deps.local.preload?.(topic);

@@ -21,7 +21,7 @@ test("users", async () => {
     4,
   );
   await users.create("last", { password: "p" });
-  expect(users.create("more", { password: "p" })).rejects.toThrow(
+  await expect(users.create("more", { password: "p" })).rejects.toThrow(
     `too many users, the limit is ${USERS_MAX}`,
   );
   await users.delete("u0");
@@ -32,7 +32,7 @@ test("subscription tokens", async () => {
   const tokens = new SubscriptionTokenStore(new MemoryStore());
   for (let i = 0; i < SUBSCRIPTION_TOKENS_MAX; i++) await tokens.grant(`t${i}`, "d");
   const refusal = `at most ${SUBSCRIPTION_TOKENS_MAX} subscription tokens are kept`;
-  expect(tokens.grant("more", "d")).rejects.toThrow(refusal);
+  await expect(tokens.grant("more", "d")).rejects.toThrow(refusal);
   await tokens.revoke("t0");
   await tokens.grant("more", "d");
   expect(tokens.permission("more")).toBe("write_points:d");

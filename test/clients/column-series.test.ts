@@ -102,7 +102,7 @@ describe("streaming", () => {
     expect(taken).toEqual(["a 1,2,3", "b 4", "a 5", "c "]);
     taken.length = 0;
     const broken = streamSeries(client(pieces, new Error("broke")), "", take, options);
-    expect(broken).rejects.toThrow("broke");
+    await expect(broken).rejects.toThrow("broke");
     await broken.catch(() => {});
     expect(taken).toEqual(["a 1,2,3", "b 4", "a 5"]);
   });

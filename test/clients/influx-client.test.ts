@@ -266,7 +266,7 @@ describe.skipIf(missing !== undefined)(
         { urls: [influxd.url], username: "x", password: "y" },
         systemClock,
       );
-      expect(stranger.query("SHOW DATABASES")).rejects.toThrow("authorization failed");
+      await expect(stranger.query("SHOW DATABASES")).rejects.toThrow("authorization failed");
     });
 
     test("databases are listed", async () => {

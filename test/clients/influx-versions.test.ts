@@ -143,7 +143,9 @@ describe("a query", () => {
     await clientOf({ organization: "ops" }).fluxStream(request, () => {});
     expect(asked.at(-1)).toBe("POST /api/v2/query?org=ops");
     generation = 3;
-    expect(clientOf().fluxStream(request, () => {})).rejects.toThrow("InfluxDB 3 has no Flux");
+    await expect(clientOf().fluxStream(request, () => {})).rejects.toThrow(
+      "InfluxDB 3 has no Flux",
+    );
   });
 });
 
@@ -241,7 +243,7 @@ test("an InfluxDB that was upgraded is noticed; one that does not say who it is,
   generation = 3;
   answer = (_request, { pathname }) =>
     new Response(null, { status: pathname === "/write" ? 404 : 204 });
-  expect(client.write(target(""), line)).rejects.toThrow("code 404");
+  await expect(client.write(target(""), line)).rejects.toThrow("code 404");
   await client.write(target(""), line);
   expect(asked.map((request) => request.split("?")[0])).toEqual([
     "GET /ping",
@@ -263,7 +265,7 @@ test("a database is made as a bucket, or by the first write", async () => {
   await clientOf({ version: 2, organization: "ops" }).createDatabase({ db: "out", rp: "" });
   await clientOf({ version: 3 }).createDatabase({ db: "out", rp: "" });
   expect(asked).toEqual(["GET /api/v2/orgs?org=ops", "POST /api/v2/buckets"]);
-  expect(clientOf({ version: 2 }).createDatabase({ db: "out", rp: "" })).rejects.toThrow(
+  await expect(clientOf({ version: 2 }).createDatabase({ db: "out", rp: "" })).rejects.toThrow(
     "organization",
   );
 });

@@ -87,7 +87,7 @@ test("a partition without a leader is waited for, then left out", async () => {
   const partitionMetadata = [partition(0, 1), partition(1, -1, 5)];
   const answer = { topicMetadata: [{ topic: "t", topicErrorCode: 0, partitionMetadata }] };
   const { response } = ask(METADATA);
-  expect(response.parse(answer)).rejects.toThrow("no");
+  await expect(response.parse(answer)).rejects.toThrow("no");
   clock.advance(6_000);
   expect(JSON.stringify(await response.parse(answer))).not.toContain('"partitionId":1');
   expect(told).toEqual(["t 1: LEADER_NOT_AVAILABLE: no"]);
@@ -105,7 +105,7 @@ test("a partition that may not be read is left alone, and the records of others 
   expect(await response.parse(answer(part(0, 0), part(2, 1)))).toEqual(answer(part(0, 0)));
   expect(told.at(-1)).toBe("t 2 is out of range");
   // Errors that the library handles by itself are left to it.
-  expect(response.parse(answer(part(0, 0), part(1, 6)))).rejects.toThrow("no");
+  await expect(response.parse(answer(part(0, 0), part(1, 6)))).rejects.toThrow("no");
 });
 
 test("a batch that cannot be unpacked is found, and only its partition is left alone", async () => {
@@ -133,5 +133,5 @@ test("what may not be committed was not read; all else that goes wrong is told t
     ],
   });
   await response.parse(answer(0, 29));
-  expect(response.parse(answer(0, 29, 27))).rejects.toThrow("no");
+  await expect(response.parse(answer(0, 29, 27))).rejects.toThrow("no");
 });

@@ -91,7 +91,7 @@ describe("a shared connection", () => {
     const abort = new AbortController();
     const using = shared.use(number, abort.signal);
     abort.abort(new Error("enough"));
-    expect(using).rejects.toThrow("enough");
+    await expect(using).rejects.toThrow("enough");
     await quiet();
     clock.advance(IDLE_MS);
     go();
@@ -105,7 +105,7 @@ describe("a shared connection", () => {
     const abort = new AbortController();
     const [first, second] = [shared.use(number, abort.signal), shared.use(number, never)];
     abort.abort(new Error("enough"));
-    expect(first).rejects.toThrow("enough");
+    await expect(first).rejects.toThrow("enough");
     go();
     expect(await second).toBe(1);
   });
@@ -119,7 +119,7 @@ describe("a shared connection", () => {
     const closing = shared.close().then(() => {
       closed = true;
     });
-    expect(shared.use(number, never)).rejects.toThrow("changed or removed");
+    await expect(shared.use(number, never)).rejects.toThrow("changed or removed");
     await quiet();
     expect([closed, opened[0]?.closed]).toEqual([false, false]);
     resolve();
@@ -134,7 +134,7 @@ describe("a shared connection", () => {
     const abort = new AbortController();
     const using = shared.use(number, abort.signal);
     abort.abort(new Error("enough"));
-    expect(using).rejects.toThrow("enough");
+    await expect(using).rejects.toThrow("enough");
     await shared.close();
     go();
     await quiet();

@@ -84,7 +84,7 @@ test("a reload that fails leaves everything as it was, and says why", async () =
   const files = directories.open(source());
   const { version } = files;
   put("a.json", "{");
-  expect(directories.reload()).rejects.toThrow(`sideload: failed to read ${dir}/a.json`);
+  await expect(directories.reload()).rejects.toThrow(`sideload: failed to read ${dir}/a.json`);
   expect([files.version, files.file("a.json")]).toEqual([version, { x: 1 }]);
 });
 
@@ -104,9 +104,11 @@ test("a document is held before a node opens it, read anew, and forgotten after 
   expect(files.file("a")).toEqual({ limit: 8 });
   files.close();
   expect(() => all.open("http://inventory/hosts")).toThrow("has not been read");
-  expect(all.hold("hosts")).rejects.toThrow("no answer from hosts");
+  await expect(all.hold("hosts")).rejects.toThrow("no answer from hosts");
   documents["http://inventory/hosts"] = '{"a": 1}';
-  expect(all.hold("http://inventory/hosts")).rejects.toThrow("hosts: a must hold keys and values");
+  await expect(all.hold("http://inventory/hosts")).rejects.toThrow(
+    "hosts: a must hold keys and values",
+  );
 });
 
 describe("a large file", () => {

@@ -117,7 +117,7 @@ describe("the choice of InfluxDB", () => {
     const query = outside.queries.query({ ...QUERY, cluster: "" });
     answer = () => Response.json({ results: [{ error: "asked the new one" }] });
     change(`[[influxdb]]\nurls = ["${base}"]`);
-    expect(query.run(RANGE, async () => {}, signal)).rejects.toThrow("asked the new one");
+    await expect(query.run(RANGE, async () => {}, signal)).rejects.toThrow("asked the new one");
     await query.run(RANGE, async () => {}, signal).catch(() => {});
     expect(decodeURIComponent(asked[0]?.path ?? "")).toContain("chunked=true");
   });

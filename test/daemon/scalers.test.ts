@@ -100,7 +100,7 @@ test("a pod finds its cluster and the account that it was given", async () => {
   writeFileSync(join(scratch, "token"), "second\n");
   await api.replicas(WEB, asking);
   expect(cloud.authorization).toBe("Bearer second");
-  expect(accessFromPod({}, scratch)).rejects.toThrow("this is no pod");
+  await expect(accessFromPod({}, scratch)).rejects.toThrow("this is no pod");
 });
 
 test("credentials come from the section, the environment or a profile, as in the AWS SDKs", async () => {
@@ -159,8 +159,10 @@ test("keys come from a profile of the user's file", async () => {
     secretAccessKey: "D=",
     sessionToken: "E",
   });
-  expect(profileKeys("none", path).get(asking)).rejects.toThrow('has no keys for profile "none"');
-  expect(profileKeys("ops", `${path}.none`).get(asking)).rejects.toThrow(
+  await expect(profileKeys("none", path).get(asking)).rejects.toThrow(
+    'has no keys for profile "none"',
+  );
+  await expect(profileKeys("ops", `${path}.none`).get(asking)).rejects.toThrow(
     "set access-key and secret-key",
   );
 });

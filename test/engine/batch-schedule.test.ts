@@ -148,7 +148,7 @@ describe("at a daylight saving time change", () => {
     const next = cronTimes(cron, ahead);
     const night = (change: number): readonly string[] => {
       const times: string[] = [];
-      for (let ms = change - 7_200_000; ; ) {
+      for (let ms = change - 7_200_000; ;) {
         ms = next({ ms, ns: 0 })?.ms ?? Number.POSITIVE_INFINITY;
         if (ms > change + 4 * 3_600_000) return times;
         times.push(new Date(ms).toISOString().slice(11, 16));

@@ -249,7 +249,7 @@ describe("writing", () => {
       });
     const collected = () => t.engine.stats("all")?.nodeStats["from1"]?.["collected"];
     t.alerts.safe = Promise.reject(new Error("disk is full"));
-    expect(take("first")).rejects.toThrow("write the points again: disk is full");
+    await expect(take("first")).rejects.toThrow("write the points again: disk is full");
     t.alerts.safe = Promise.resolve();
     expect(await take("first")).toEqual({ kind: "written", points: 1 });
     expect(collected()).toBe(1);
@@ -261,12 +261,12 @@ describe("writing", () => {
   describe("after a disk failure", () => {
     const script = "stream\n|from()\n|alert().crit(lambda: \"v\" > 1.0).topic('x')";
 
-    function refused(body: string): TestEngine {
+    async function refused(body: string): Promise<TestEngine> {
       const t = new TestEngine();
       t.start("a", script);
       t.start("all", "stream\n|from()\n|httpOut('out')");
       t.alerts.safe = Promise.reject(new Error("disk is full"));
-      expect(t.write(body)).rejects.toThrow("write the points again: disk is full");
+      await expect(t.write(body)).rejects.toThrow("write the points again: disk is full");
       return t;
     }
     const raised = (t: TestEngine): readonly string[] =>
@@ -279,9 +279,9 @@ describe("writing", () => {
     ])(
       "a retried write of %s points raises nothing, and succeeds once the alert is durable",
       async (_, body) => {
-        const t = refused(body);
+        const t = await refused(body);
         expect(raised(t)).toEqual(["2", "3"]);
-        expect(t.write(body)).rejects.toThrow("disk is full");
+        await expect(t.write(body)).rejects.toThrow("disk is full");
         t.alerts.safe = Promise.resolve();
         expect(await t.write(body)).toEqual({ kind: "written", points: 0 });
         expect(raised(t)).toEqual(["2", "3"]);
@@ -292,8 +292,8 @@ describe("writing", () => {
     );
 
     test("new lines in a retried write are processed and remembered too", async () => {
-      const t = refused("m v=2 2\n");
-      expect(t.write("m v=2 2\nm v=3 3\nm v=4 4\n")).rejects.toThrow("disk is full");
+      const t = await refused("m v=2 2\n");
+      await expect(t.write("m v=2 2\nm v=3 3\nm v=4 4\n")).rejects.toThrow("disk is full");
       t.alerts.safe = Promise.resolve();
       const more = await t.write("m v=2 2\nm v=3 3\nm v=4 4\nm v=5 5\n");
       expect(more).toEqual({ kind: "written", points: 1 });
@@ -301,7 +301,7 @@ describe("writing", () => {
     });
 
     test("the same line for another database is not a duplicate", async () => {
-      const t = refused("m v=2 2\n");
+      const t = await refused("m v=2 2\n");
       t.alerts.safe = Promise.resolve();
       const body = new TextEncoder().encode("m v=2 2\n");
       const other = { db: "other", rp: "autogen", precision: "ns", body } as const;

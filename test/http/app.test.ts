@@ -66,8 +66,8 @@ describe("compression", () => {
       const unpacked = async (most: number) => (await gunzipBody(bomb, most)).length;
       expect(await unpacked(size)).toBe(size);
       const refusal = `request body is larger than ${size - 1} bytes after decompression`;
-      expect(unpacked(size - 1)).rejects.toThrow(refusal);
-      expect((async () => gunzipBody(bomb.subarray(0, -9), size))()).rejects.toThrow(
+      await expect(unpacked(size - 1)).rejects.toThrow(refusal);
+      await expect((async () => gunzipBody(bomb.subarray(0, -9), size))()).rejects.toThrow(
         "unexpected EOF",
       );
     },
@@ -92,7 +92,7 @@ describe("limits", () => {
     ["a body in pieces", () => streamed("123", "45")],
   ])("%s is accepted up to the limit and rejected above it", async (_, make) => {
     expect(new TextDecoder().decode(await readBody(make(), 5))).toBe("12345");
-    expect(readBody(make(), 4)).rejects.toThrow("request body is too large, at most 4 bytes");
+    await expect(readBody(make(), 4)).rejects.toThrow("request body is too large, at most 4 bytes");
   });
 
   test("a URL above the limit is rejected in the API's format", async () => {

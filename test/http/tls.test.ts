@@ -47,8 +47,8 @@ test("one file may hold certificate and key", () => {
   expect(found).toEqual({
     cert: SELF_SIGNED_KEY + SELF_SIGNED_CERT,
     key: SELF_SIGNED_KEY + SELF_SIGNED_CERT,
-    minVersion: 0x303,
-    maxVersion: 0x304,
+    minVersion: "TLSv1.2",
+    maxVersion: "TLSv1.3",
   });
 });
 

@@ -159,7 +159,7 @@ describe("a partition", () => {
     const world = new World();
     await world.begin(40);
     world.outcome = () => Promise.reject(new Error("no lease"));
-    expect(world.reader.take(batch(40, ["a v=1"]))).rejects.toThrow("no lease");
+    await expect(world.reader.take(batch(40, ["a v=1"]))).rejects.toThrow("no lease");
     await world.second();
     expect(world.events).toEqual(["write a v=1"]);
     expect(world.reader.position(place)).toBe(40);

@@ -86,7 +86,7 @@ test("an address that cannot be bound is an error that names it", async () => {
   const first = listener(write);
   const port = await first.open();
   const second = listener(write, 1, `127.0.0.1:${port}`);
-  expect(second.open()).rejects.toThrow(`listen udp 127.0.0.1:${port}: `);
+  await expect(second.open()).rejects.toThrow(`listen udp 127.0.0.1:${port}: `);
   await first.close();
 });
 

@@ -124,7 +124,7 @@ export async function team(
   };
   /** Lets time pass: in steps of a second at first, when retries and bundles are due. */
   const pass = async (seconds: number): Promise<void> => {
-    for (let done = 0; done < seconds; ) {
+    for (let done = 0; done < seconds;) {
       const step = Math.min(seconds - done, done < 15 || seconds - done <= 15 ? 1 : 15);
       clock.advance(step * 1_000);
       done += step;

@@ -335,12 +335,12 @@ describe("a standalone member", () => {
     store.failing = true;
     site.outcome = undefined;
     site.service.publish(alert("a"), "cluster");
-    expect(site.service.settled()).rejects.toThrow("disk full");
+    await expect(site.service.settled()).rejects.toThrow("disk full");
     await promises();
     expect(site.sends.length).toBe(1);
     const later = site.service.settled();
     clock.advance(DISK_RETRY_MS);
-    expect(later).rejects.toThrow("disk full");
+    await expect(later).rejects.toThrow("disk full");
     await promises();
     const last = site.service.settled();
     store.failing = false;

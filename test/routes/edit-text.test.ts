@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseConfig } from "#alertmanager/config/reader.ts";
 import { editText } from "#routes/editor/edit-text.ts";
 

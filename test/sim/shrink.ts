@@ -50,7 +50,7 @@ class Shrinker {
   }
 
   reduce(): void {
-    for (let before = ""; before !== this.#size() && this.#runs < RUNS_MAX; ) {
+    for (let before = ""; before !== this.#size() && this.#runs < RUNS_MAX;) {
       before = this.#size();
       this.#faults();
       this.#workload();
@@ -79,7 +79,7 @@ class Shrinker {
   /** Leaves out halves, then quarters, then single ones. */
   #without<T>(list: () => readonly T[], set: (rest: readonly T[]) => Plan): void {
     for (let size = Math.ceil(list().length / 2); size >= 1; size = Math.floor(size / 2)) {
-      for (let at = 0; at < list().length; ) {
+      for (let at = 0; at < list().length;) {
         const rest = [...list().slice(0, at), ...list().slice(at + size)];
         if (!this.#try(set(rest))) at += size;
       }

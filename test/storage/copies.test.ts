@@ -108,7 +108,7 @@ test("a database that is closed gives up its copy", async () => {
   const copying = store.backup();
   await Bun.sleep(0);
   const closed = store.close();
-  expect(copying).rejects.toThrow("the store is closed");
+  await expect(copying).rejects.toThrow("the store is closed");
   await closed;
   store = open("a.db");
   expect(lettersIn(store)).toEqual(new Set([`a${LENGTH}`]));

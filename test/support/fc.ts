@@ -1,6 +1,6 @@
 /** Property tests with a fixed seed. `./scripts/test --soak` runs them with new seeds. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FIRST_SEED } from "./seeds.ts";
 import { IS_DEFAULT_TIER } from "./tier.ts";
 

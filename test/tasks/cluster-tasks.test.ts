@@ -111,9 +111,9 @@ describe("a cluster task", () => {
 
   test("that fails to start returns and shows the error on its assigned member", async () => {
     const cluster = await TaskCluster.open(2);
-    expect(define(cluster.at(1), { script: `${good}|log().prefix('REFUSE')` })).rejects.toThrow(
-      "not allowed",
-    );
+    await expect(
+      define(cluster.at(1), { script: `${good}|log().prefix('REFUSE')` }),
+    ).rejects.toThrow("not allowed");
     await cluster.settle();
     for (const row of rows(cluster)) expect(row).toMatchObject({ status: "enabled" });
     expect(cluster.at(2).tasks.get("a")?.error).toContain("not allowed");
@@ -260,7 +260,7 @@ describe("IDs that are taken", () => {
     const cluster = await TaskCluster.open(2);
     await cluster.at(2).tasks.create(change({ id: "a", script: good }));
     const error = `task a already exists on member ${memberId(2)} (host2:9092) as a local task; delete it there first`;
-    expect(define(cluster.at(1))).rejects.toThrow(error);
+    await expect(define(cluster.at(1))).rejects.toThrow(error);
     expect(cluster.at(1).tasks.get("a")).toBeUndefined();
     expect(cluster.at(1).table.keys()).toEqual([]);
   });
@@ -269,8 +269,8 @@ describe("IDs that are taken", () => {
     const cluster = await TaskCluster.open(2);
     await define(cluster.at(1));
     const other = change({ id: "a", script: `${good}|log()`, cluster: true });
-    expect(cluster.at(2).tasks.create(other)).rejects.toThrow("task a already exists");
-    expect(cluster.at(2).tasks.create(change({ id: "a", script: good }))).rejects.toThrow(
+    await expect(cluster.at(2).tasks.create(other)).rejects.toThrow("task a already exists");
+    await expect(cluster.at(2).tasks.create(change({ id: "a", script: good }))).rejects.toThrow(
       "task a already exists",
     );
   });
@@ -300,7 +300,7 @@ describe("IDs that are taken", () => {
     await edit(cluster.at(1), { cluster: true });
     await cluster.settle();
     expect(cluster.where("a")).toEqual([1, 2]);
-    expect(edit(cluster.at(1), { cluster: false })).rejects.toThrow("belongs to the cluster");
+    await expect(edit(cluster.at(1), { cluster: false })).rejects.toThrow("belongs to the cluster");
   });
 
   test("a local task of a standalone server is not replaced by a cluster task", async () => {
@@ -351,7 +351,7 @@ describe("templates of cluster tasks", () => {
     const cluster = await withTemplate();
     for (const { templates } of cluster.all) {
       const update = templates.update("tm", template({ script: "var n int\nstream|from()" }));
-      expect(update).rejects.toThrow("error reloading associated task a: missing value");
+      await expect(update).rejects.toThrow("error reloading associated task a: missing value");
     }
     await cluster.settle();
     for (const { templates } of cluster.all) expect(templates.get("tm")?.script).toBe(script);
@@ -394,7 +394,7 @@ describe("templates of cluster tasks", () => {
     ).toBeDefined();
     await three.templates.update("tm", template({ script: `${script}|log().prefix('other')` }));
     expect(three.engine.running.get("a")?.script).toBe(script);
-    expect(define(three, { ...made, id: "b" })).rejects.toThrow("differs from the cluster's");
+    await expect(define(three, { ...made, id: "b" })).rejects.toThrow("differs from the cluster's");
   });
 
   test("deleted ones are gone everywhere, and their tasks keep the script they had", async () => {

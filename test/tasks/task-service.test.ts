@@ -212,7 +212,7 @@ test("a disk that fails rejects the definition and starts nothing", async () => 
   const services = fakeServices();
   const store = committing(services, () => Promise.reject(new Error("disk full")));
   const tasks = new TaskService({ ...services, store });
-  expect(tasks.create(change({ id: "a", script: good, status: "enabled" }))).rejects.toThrow(
+  await expect(tasks.create(change({ id: "a", script: good, status: "enabled" }))).rejects.toThrow(
     "disk full",
   );
   expect(services.engine.calls).toEqual([]);
@@ -308,7 +308,7 @@ describe("KeyedLock", () => {
       release = resolve;
     });
     const waiting = Array.from({ length: WAITERS_PER_KEY_MAX }, () => lock.run(["a"], () => held));
-    expect(lock.run(["a"], () => held)).rejects.toThrow("too many changes of a are waiting");
+    await expect(lock.run(["a"], () => held)).rejects.toThrow("too many changes of a are waiting");
     expect(await lock.run(["b"], () => Promise.resolve("b"))).toBe("b");
     release();
     await Promise.all(waiting);
@@ -331,7 +331,7 @@ describe("KeyedLock", () => {
     const lock = new KeyedLock();
     const bad = lock.run(["a"], () => Promise.reject(new Error("mine")));
     const fine = lock.run(["a"], () => Promise.resolve("fine"));
-    expect(bad).rejects.toThrow("mine");
+    await expect(bad).rejects.toThrow("mine");
     expect(await fine).toBe("fine");
   });
 });

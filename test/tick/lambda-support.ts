@@ -57,8 +57,7 @@ export function interpreted(text: string, point = VECTOR_POINT, services = SERVI
 }
 
 export type Outcome =
-  | { readonly type: LambdaType; readonly result: string }
-  | { readonly error: string };
+  { readonly type: LambdaType; readonly result: string } | { readonly error: string };
 
 function outcome(run: () => Outcome): Outcome {
   try {

@@ -132,8 +132,8 @@ describe("a full disk", () => {
     await replication.create(spec("old"), false);
     const makeRoom = fill(sites.site(1));
     for (let i = 0; i < 2; i++) {
-      expect(replication.create(spec("new"), false)).rejects.toThrow("disk is full");
-      expect(replication.delete("t", "old", false)).rejects.toThrow("disk is full");
+      await expect(replication.create(spec("new"), false)).rejects.toThrow("disk is full");
+      await expect(replication.delete("t", "old", false)).rejects.toThrow("disk is full");
     }
     expect(sites.site(1).ids).toEqual(["t/old"]);
     makeRoom();

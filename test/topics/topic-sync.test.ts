@@ -456,9 +456,9 @@ describe("reads", () => {
     expect(await a.reads.event("t", "unknown")).toBeUndefined();
   });
 
-  test("an invalid pattern is rejected", () => {
+  test("an invalid pattern is rejected", async () => {
     const { a } = pair();
-    expect(a.reads.list("[", OK)).rejects.toThrow();
+    await expect(a.reads.list("[", OK)).rejects.toThrow();
   });
 });
 

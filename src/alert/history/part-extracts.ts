@@ -23,7 +23,7 @@ const sizeOf = ({ actions, events }: Packed): number => actions.length + events.
 export function extractsOf(text: string): Readonly<Record<ExtractName, string>> {
   const actions: string[] = [];
   const events: string[] = [];
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const found = text.indexOf("\n", start);
     const end = found < 0 ? text.length : found;
     if (!isUnwantedAt(text, start)) {

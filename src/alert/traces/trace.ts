@@ -21,14 +21,7 @@ import {
 
 /** The delivery stage that made a decision. These values are part of the API. */
 export type StageName =
-  | "match"
-  | "inhibit"
-  | "silence"
-  | "answer"
-  | "own"
-  | "order"
-  | "send"
-  | "record";
+  "match" | "inhibit" | "silence" | "answer" | "own" | "order" | "send" | "record";
 
 export interface TraceStep {
   readonly stage: StageName;

@@ -49,13 +49,7 @@ export interface History {
  * `keep`: the file has changed. `conflict`: both have. `unknown`: this server never had it.
  */
 export type Verdict =
-  | "current"
-  | "write"
-  | "overwrite"
-  | "remove"
-  | "keep"
-  | "conflict"
-  | "unknown";
+  "current" | "write" | "overwrite" | "remove" | "keep" | "conflict" | "unknown";
 
 /** Like `verdictOf`, but repeats the last export of a file that was reset since. */
 export function mergeVerdict(sides: Sides, history: History): Verdict {

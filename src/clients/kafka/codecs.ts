@@ -23,7 +23,7 @@ export function decompressSnappy(compressed: Buffer): Buffer {
   }
   const blocks: Uint8Array[] = [];
   let left = KAFKA_BATCH_BYTES_MAX;
-  for (let at = SNAPPY_JAVA_HEAD; at < compressed.length; ) {
+  for (let at = SNAPPY_JAVA_HEAD; at < compressed.length;) {
     const end = at + 4 + compressed.readUInt32BE(at);
     const block = unpackBlock(compressed.subarray(at + 4, end), left);
     left -= block.length;

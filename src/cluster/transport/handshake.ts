@@ -16,10 +16,7 @@ import { encodeHello, HELLO_BYTES, type Hello, type HelloKeys } from "./hello.ts
 
 /** Why a handshake was rejected. The values match those of `DropReason`. */
 export type HandshakeRejection =
-  | "sealed-without-keys"
-  | "plain-with-keys"
-  | "unknown-key"
-  | "bad-seal";
+  "sealed-without-keys" | "plain-with-keys" | "unknown-key" | "bad-seal";
 
 /** Distinguishes gossip from RPC connections in key derivation. */
 export type ChannelLabel = "tcp 1" | "rpc 1";

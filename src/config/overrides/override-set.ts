@@ -115,7 +115,7 @@ export class OverrideSet {
       }
     };
     if (left.length > 0 && accepts(left) === undefined) left = [];
-    for (let progress = left.length > 0; progress; ) {
+    for (let progress = left.length > 0; progress;) {
       progress = false;
       for (const override of left) {
         const problem = accepts([...taken, override]);

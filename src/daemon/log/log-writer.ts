@@ -218,7 +218,7 @@ export class LogWriter {
 
   #writeNow(chunk: Buffer): void {
     try {
-      for (let at = 0; at < chunk.length; ) at += writeSync(this.#file, chunk, at);
+      for (let at = 0; at < chunk.length;) at += writeSync(this.#file, chunk, at);
     } catch {
       // At exit there is nowhere to report the error, and a full pipe must not block the exit.
     }

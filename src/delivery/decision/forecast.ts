@@ -173,7 +173,7 @@ class Future {
 
   /** Sends the period's pages of later steps and loops, which would otherwise be overdue after it. */
   assumeLoopsUntil(endMs: number): void {
-    for (let isSent = !this.isSilenced; isSent; )
+    for (let isSent = !this.isSilenced; isSent;)
       isSent = this.situations.filter((one) => one.assumeSentAgain(endMs)).length > 0;
   }
 

@@ -6,12 +6,7 @@ import type { LogRecord } from "../log/record.ts";
 
 /** `tick` changes with every tick of the reconciler. */
 export type Input =
-  | "silences"
-  | "inhibition"
-  | "acknowledgements"
-  | "confirmation"
-  | "owners"
-  | "tick";
+  "silences" | "inhibition" | "acknowledgements" | "confirmation" | "owners" | "tick";
 
 interface Watch {
   version(): number;

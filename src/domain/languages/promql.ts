@@ -15,7 +15,7 @@ export async function promqlSyntaxError(query: string): Promise<string | undefin
 export async function metricNamesIn(query: string): Promise<readonly string[]> {
   const { parser } = await import("@prometheus-io/lezer-promql");
   const names = new Set<string>();
-  for (const cursor = parser.parse(query).cursor(); cursor.next(); ) {
+  for (const cursor = parser.parse(query).cursor(); cursor.next();) {
     if (cursor.type.isError) return [];
     if (cursor.name === "Identifier" && cursor.matchContext(["VectorSelector"]))
       names.add(query.slice(cursor.from, cursor.to));

@@ -306,7 +306,7 @@ export class BacklogSorter {
     this.#backlogs.refresh();
     const deadlineMs = clock.monoMs() + SLICE_MS;
     for (const key of this.#queues.keys()) {
-      for (let hasMore = true; hasMore; ) {
+      for (let hasMore = true; hasMore;) {
         const size = this.#size;
         hasMore = this.#release(key, this.#watermarkMs(key), 64);
         if (this.#size === size || clock.monoMs() < deadlineMs) continue;

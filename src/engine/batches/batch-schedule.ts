@@ -147,7 +147,7 @@ function dueSchedule(next: NextDue): Schedule {
 export function* dueBetween(spec: ScheduleSpec, start: Time, stop: Time): Generator<Time> {
   makeSchedule(spec);
   const next = nextOf(spec);
-  for (let due = next(start); due !== undefined && !isBefore(stop, due); ) {
+  for (let due = next(start); due !== undefined && !isBefore(stop, due);) {
     yield due;
     const following = next(due);
     // Prevent an endless loop if the schedule does not advance.

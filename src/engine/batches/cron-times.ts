@@ -87,7 +87,7 @@ function onceADay(cron: Cron, ahead: Ahead): NextDue {
 /** `cron` runs in UTC. Times in a repeated hour are due twice, and those in a skipped hour never. */
 function followingClock(cron: Cron, { offsetMs, place }: TimeZone): NextDue {
   return ({ ms }) => {
-    for (let from = ms + 1; ; ) {
+    for (let from = ms + 1; ;) {
       const offset = offsetMs(from);
       const next = cron.nextRun(new Date(from - 1 + offset));
       if (next === null) return undefined;

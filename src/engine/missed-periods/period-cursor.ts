@@ -212,7 +212,7 @@ export class PeriodCursor {
     readsEveryTick: () => boolean,
   ): Generator<{ readonly span: Span; readonly stopMs?: number }> {
     const widthMs = this.widthMs;
-    for (let fromMs = firstMs; fromMs < endMs; ) {
+    for (let fromMs = firstMs; fromMs < endMs;) {
       const limitMs = Math.min(fromMs + widthMs, this.next(endMs - 1), this.lastMs);
       const stopMs =
         (readsEveryTick() ? undefined : this.newest(fromMs, limitMs)) ?? this.next(fromMs);

@@ -264,7 +264,7 @@ export class InputLog implements ForkTarget {
     // Only buffered points can be added to that state.
     const oldest = this.end - Math.min(this.#size, this.buffer?.length ?? 0);
     let later = 0;
-    for (let { position } = tally; position >= oldest; ) {
+    for (let { position } = tally; position >= oldest;) {
       const at = this.#offset(position);
       const kind = this.#entries[at + KIND] as number;
       const time = this.#entries[at + 1] as number;

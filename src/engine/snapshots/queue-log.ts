@@ -177,7 +177,7 @@ export class QueueLog {
 
   /** Puts those items of a range that are still in the queue into new segments. */
   #append({ id, queue, codec, from: first }: TrackedQueue, from: number, to: number): void {
-    for (let position = Math.max(first, from); position < to; ) {
+    for (let position = Math.max(first, from); position < to;) {
       if (this.#cellsLeft <= 0) this.#openSegment();
       const index = position - first;
       const points = codec.pointsOf(queue.capture(index, index + 1).at(0));

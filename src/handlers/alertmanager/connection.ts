@@ -1,6 +1,5 @@
 /** Converts the TLS and proxy keys of a receiver to the settings of the HTTP and mail clients. */
 
-import type { ConnectionOptions } from "node:tls";
 import type {
   ConnectionConfig,
   HeaderValues,
@@ -11,37 +10,28 @@ import type { HttpRequest, ProxySettings } from "../http/http-request.ts";
 import type { Attempt } from "./attempt.ts";
 
 const TLS_VERSIONS = {
-  TLS10: { name: "TLSv1", number: 0x0301 },
-  TLS11: { name: "TLSv1.1", number: 0x0302 },
-  TLS12: { name: "TLSv1.2", number: 0x0303 },
-  TLS13: { name: "TLSv1.3", number: 0x0304 },
+  TLS10: "TLSv1",
+  TLS11: "TLSv1.1",
+  TLS12: "TLSv1.2",
+  TLS13: "TLSv1.3",
 } as const;
 
-/** `fetch` takes protocol versions as numbers, and `node:tls` as names. */
-function tlsOptions<Form extends "name" | "number">(
-  config: TlsConfig,
-  attempt: Attempt,
-  form: Form,
-) {
+export function tlsOptions(config: TlsConfig, attempt: Attempt) {
   const { ca, cert, key, server_name, min_version, max_version } = config;
   return {
     ...(ca && { ca: attempt.value(ca) }),
     ...(cert && { cert: attempt.value(cert), key: attempt.secret(key) }),
     ...(server_name !== "" && { servername: server_name }),
     ...(config.insecure_skip_verify && { rejectUnauthorized: false }),
-    ...(min_version !== "" && { minVersion: TLS_VERSIONS[min_version][form] }),
-    ...(max_version !== "" && { maxVersion: TLS_VERSIONS[max_version][form] }),
+    ...(min_version !== "" && { minVersion: TLS_VERSIONS[min_version] }),
+    ...(max_version !== "" && { maxVersion: TLS_VERSIONS[max_version] }),
   };
-}
-
-export function socketTls(config: TlsConfig, attempt: Attempt): ConnectionOptions {
-  return tlsOptions(config, attempt, "name");
 }
 
 export type Connection = Pick<HttpRequest, "tls" | "proxy">;
 
 export function connectionOf(config: ConnectionConfig, attempt: Attempt): Connection {
-  const tls = tlsOptions(config.tls_config, attempt, "number");
+  const tls = tlsOptions(config.tls_config, attempt);
   const proxy = proxyOf(config, headersOf(config.proxy_connect_header, attempt));
   return {
     ...(Object.keys(tls).length > 0 && { tls }),

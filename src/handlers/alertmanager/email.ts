@@ -12,7 +12,7 @@ import { allowedAddress, BlockedAddress, isRestricted } from "../http/allowed-ad
 import { IMPLICIT_TLS_PORT, MAILS_AT_ONCE, Mailer, threadHeaders } from "../kinds/smtp.ts";
 import { renderEmail, subjectStyleOf, withEmailChart } from "../message/email.ts";
 import type { Attempt } from "./attempt.ts";
-import { socketTls } from "./connection.ts";
+import { tlsOptions } from "./connection.ts";
 import type { IntegrationSender } from "./sender.ts";
 
 type Config = ConfigOf<"email">;
@@ -122,7 +122,7 @@ async function settingsOf(
     startTls: config.require_tls ? "required" : "never",
     tls: {
       ...(isIP(host) === 0 && { servername: host }),
-      ...socketTls(config.tls_config, attempt),
+      ...tlsOptions(config.tls_config, attempt),
     },
     insecureSkipVerify: config.tls_config.insecure_skip_verify,
     hello: config.hello || "localhost",

@@ -2,6 +2,7 @@
  * Reads the `ssl-*` options of a section for `fetch`. The runtime reads the files when it connects.
  */
 
+import type { SecureVersion } from "node:tls";
 import type { SectionReader } from "./section-reader.ts";
 
 export interface TlsSettings {
@@ -10,9 +11,8 @@ export interface TlsSettings {
   readonly key?: ReturnType<typeof Bun.file> | string;
   readonly rejectUnauthorized?: boolean;
   readonly servername?: string;
-  /** Protocol numbers, such as 0x0303 for TLS 1.2. */
-  readonly minVersion?: number;
-  readonly maxVersion?: number;
+  readonly minVersion?: SecureVersion;
+  readonly maxVersion?: SecureVersion;
 }
 
 /** Returns `undefined` if all options have their defaults. */

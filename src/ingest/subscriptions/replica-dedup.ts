@@ -77,7 +77,7 @@ function hashedLines(chunk: WriteChunk): Map<number, Uint8Array> {
   const seed = Bun.hash.xxHash64(keyOf(chunk));
   const lines = new Map<number, Uint8Array>();
   const repeats = new Map<number, number>();
-  for (let from = 0; from < body.length; ) {
+  for (let from = 0; from < body.length;) {
     const end = lineEnd(body, from);
     const hash = Number(Bun.hash.xxHash64(body.subarray(from, end), seed) >> 12n);
     const repeat = lines.has(hash) ? (repeats.get(hash) ?? 0) + 1 : 0;

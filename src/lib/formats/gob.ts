@@ -138,7 +138,7 @@ class Decoder {
 
   #struct(fields: readonly Field[], depth: number): GobStruct {
     const record: Record<string, GobValue> = {};
-    for (let at = -1; ; ) {
+    for (let at = -1; ;) {
       const step = this.#small(this.#uint());
       if (step === 0) return record;
       at += step;

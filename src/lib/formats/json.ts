@@ -151,8 +151,7 @@ export function compareBytes(a: string, b: string): number {
 }
 
 export type ParsedJson =
-  | { readonly ok: true; readonly value: unknown }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly error: string };
 
 /**
  * Parses JSON without throwing. Integers beyond 2^53 become bigints. For multi-line input, the

@@ -68,7 +68,7 @@ export function parseYaml(text: string): unknown {
 export function* parseYamlInPieces(text: string): Generator<undefined, unknown> {
   if (text.length <= YAML_PIECE_LENGTH || !isDivisible(text)) return parseYaml(text);
   const whole: Record<string, unknown> = {};
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const end = endOfPiece(text, at);
     let piece: unknown;
     try {

@@ -8,8 +8,7 @@ export class ValidationError extends Error {
 }
 
 export type Read<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };
 
 /** Runs `read` and converts a validation error to a result. */
 export function validating<T>(read: () => T): Read<T> {

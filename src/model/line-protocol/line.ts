@@ -306,7 +306,7 @@ function takeFields(line: Uint8Array, from: number, end: number, keyBytes: numbe
   const types: FieldType[] = [];
   const values: FieldValue[] = [];
   const slots = new FieldSlots(names);
-  for (let i = from; i < end; ) {
+  for (let i = from; i < end;) {
     const equals = fieldKeyEnd(line, i, end);
     if (equals + 1 >= end) {
       throw new BadLine(`invalid value: field-key=${decode(line, i, end)}`);

@@ -146,7 +146,7 @@ export class Outbox {
     const batches: Output[] = [];
     for (const [to, queue] of this.#peers) {
       let number = next();
-      for (let batch = queue.take(to, number, now); batch !== undefined; ) {
+      for (let batch = queue.take(to, number, now); batch !== undefined;) {
         batches.push({ kind: "batch", to, number, batch });
         number = next();
         batch = queue.take(to, number, now);

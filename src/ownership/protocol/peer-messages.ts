@@ -78,12 +78,7 @@ export interface WantMessage extends EventId {
 }
 
 export type PeerMessage =
-  | DoneMessage
-  | HoldMessage
-  | PassMessage
-  | SettledMessage
-  | RaisedMessage
-  | WantMessage;
+  DoneMessage | HoldMessage | PassMessage | SettledMessage | RaisedMessage | WantMessage;
 
 /** Messages are applied before events. */
 export interface Batch {

@@ -137,5 +137,5 @@ async function writeAll(
   file: { write(bytes: Uint8Array, offset: number): Promise<{ bytesWritten: number }> },
   bytes: Uint8Array,
 ): Promise<void> {
-  for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
+  for (let at = 0; at < bytes.length;) at += (await file.write(bytes, at)).bytesWritten;
 }

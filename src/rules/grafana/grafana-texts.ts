@@ -112,7 +112,7 @@ class Rewriter {
   }
 
   #rewrite(action: readonly Token[]): void {
-    for (let i = 0; i < action.length; ) {
+    for (let i = 0; i < action.length;) {
       const token = action[i] as Token;
       if (token.kind === "identifier" && GRAFANA_FUNCTIONS.includes(token.text))
         throw new Inconvertible(`uses Grafana's ${token.text}`);

@@ -71,7 +71,7 @@ export async function loadPromParser(): Promise<PromParser> {
   const { parser } = await import("@prometheus-io/lezer-promql");
   return (query) => {
     const tree = parser.parse(query);
-    for (const cursor = tree.cursor(); cursor.next(); ) if (cursor.type.isError) return undefined;
+    for (const cursor = tree.cursor(); cursor.next();) if (cursor.type.isError) return undefined;
     try {
       return read(tree.topNode, query);
     } catch {

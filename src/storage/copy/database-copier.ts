@@ -242,7 +242,7 @@ function openUnlinked(path: string): number {
 
 /** Repeats a read or write until the buffer is done or the file ends. */
 async function inFull(step: Step, file: number, bytes: Buffer, at: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const some = await step(file, bytes, done, at + done);
     if (some === 0) return;
     done += some;

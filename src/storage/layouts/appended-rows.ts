@@ -171,7 +171,7 @@ export class AppendedRows implements Layout {
   *#packs(lastId: number): Generator<Row> {
     const next = `SELECT CAST(id AS TEXT) AS key, rows AS value FROM "${this.#table}"
        WHERE id > ? ORDER BY id LIMIT 1`;
-    for (let after = "0"; Number(after) < lastId; ) {
+    for (let after = "0"; Number(after) < lastId;) {
       const [pack] = this.#sql.read(next, [after]);
       if (pack === undefined) return;
       after = pack.key;

@@ -21,13 +21,7 @@ export type HtmlState =
   | CssState;
 
 type JsState =
-  | "js"
-  | "jsDouble"
-  | "jsSingle"
-  | "jsTemplate"
-  | "jsRegexp"
-  | "jsBlockComment"
-  | "jsLineComment";
+  "js" | "jsDouble" | "jsSingle" | "jsTemplate" | "jsRegexp" | "jsBlockComment" | "jsLineComment";
 
 type CssState =
   | "css"

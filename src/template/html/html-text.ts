@@ -225,7 +225,7 @@ function readValue(context: HtmlContext, source: string, at: number): Step {
   const end = valueEnd(context, source, at);
   let inner = context;
   const value = decodeEntities(source.slice(at, end ?? source.length));
-  for (let i = 0; i < value.length; ) {
+  for (let i = 0; i < value.length;) {
     const step = readCode(inner, value, i);
     inner = step.context;
     i = step.at;

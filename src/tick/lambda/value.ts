@@ -9,14 +9,7 @@ import type { Regex } from "./regex.ts";
  * lacks.
  */
 export type LambdaType =
-  | "float"
-  | "int"
-  | "string"
-  | "boolean"
-  | "regex"
-  | "time"
-  | "duration"
-  | "missing";
+  "float" | "int" | "string" | "boolean" | "regex" | "time" | "duration" | "missing";
 
 /** See `LambdaValues` for the representation of each type. */
 export type LambdaValue = number | bigint | string | boolean | Regex | Time | null;

@@ -349,7 +349,7 @@ class Parser {
   /** Precedence climbing; every operator is left-associative. */
   #operators(first: Expression, minimum: number): Expression {
     let left = first;
-    for (let depth = 1; ; ) {
+    for (let depth = 1; ;) {
       const { kind, position } = this.#token;
       const precedence = PRECEDENCE[kind];
       if (precedence === undefined || precedence < minimum) return balanced(left);

@@ -31,7 +31,7 @@ export function splitScript(script: string): SplitScript | undefined {
   let before = OTHER;
   /** Remaining names of a `dbrp` statement, which are not literals. */
   let names = 0;
-  for (let at = 0; at < script.length; ) {
+  for (let at = 0; at < script.length;) {
     const code = script.charCodeAt(at);
     if (isLetter(code)) {
       const end = wordEnd(script, at);

@@ -99,7 +99,7 @@ function ticksOf(from: number, to: number): readonly number[] {
   const first = new Date(from);
   first.setHours(0, 0, 0, 0);
   const ticks: number[] = [];
-  for (const at = first; at.getTime() < to; ) {
+  for (const at = first; at.getTime() < to;) {
     if (at.getTime() >= from) ticks.push(at.getTime());
     // Step by calendar days, because daylight saving time changes their length.
     if (step >= DAY_MS) at.setDate(at.getDate() + step / DAY_MS);

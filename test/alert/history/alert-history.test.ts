@@ -132,7 +132,7 @@ describe("what is asked for", () => {
   });
 
   test("a match that is no expression is refused", async () => {
-    expect(ids({ match: "level( ==" })).rejects.toThrow("unexpected");
+    await expect(ids({ match: "level( ==" })).rejects.toThrow("unexpected");
   });
 });
 

@@ -64,7 +64,7 @@ export class Site {
   }
 
   async until(holds: () => boolean): Promise<void> {
-    for (const endMs = this.nowMs + WAIT_MS_MAX; !holds(); ) {
+    for (const endMs = this.nowMs + WAIT_MS_MAX; !holds();) {
       if (this.nowMs > endMs) throw new Error(`timed out in virtual time: ${holds}`);
       this.sim.run(STEP_MS);
       // Responses arrive through the real event loop.

@@ -80,7 +80,7 @@ test("a write fails if the events to be aggregated cannot be stored on disk", as
   const disk = new MemoryDatabase();
   const { raise, pass, sums } = begin(disk);
   disk.commit = () => Promise.reject(new StorageError("disk is full"));
-  expect(raise("a")).rejects.toThrow("disk is full");
+  await expect(raise("a")).rejects.toThrow("disk is full");
   await quiet();
   Reflect.deleteProperty(disk, "commit");
   await raise("b");

@@ -139,7 +139,7 @@ function chunkedAnswer(
   isStream: boolean,
 ): RawResponse | undefined {
   const parts: Buffer[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const line = rest.indexOf("\r\n", at);
     const size = line < 0 ? Number.NaN : Number.parseInt(rest.toString("latin1", at, line), 16);
     const isComplete = size === 0 || (isStream && parts.some((part) => part.includes("\n")));

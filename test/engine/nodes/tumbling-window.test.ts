@@ -78,7 +78,7 @@ describe("a tumbling window", () => {
       expect(t.start("folds", folds)).toEqual({ kind: "started" });
       expect(t.start("keeps", keeps)).toEqual({ kind: "started" });
       const all = lines(random, 300);
-      for (let i = 0; i < all.length; ) {
+      for (let i = 0; i < all.length;) {
         const size = 1 + random.below(20);
         await t.write(all.slice(i, i + size).join(""));
         i += size;

@@ -67,7 +67,7 @@ function start() {
       return sent;
     },
     async run(ms) {
-      for (const endMs = nowMs + ms; nowMs < endMs; ) {
+      for (const endMs = nowMs + ms; nowMs < endMs;) {
         if (slices.length === 0) nowMs += 10;
         timers.advance(nowMs - timers.monoMs());
         for (const slice of slices.splice(0)) slice();

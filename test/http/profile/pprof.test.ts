@@ -19,7 +19,7 @@ function varintAt(bytes: Uint8Array, at: number): readonly [bigint, number] {
 
 function fieldsOf(bytes: Uint8Array): Field[] {
   const fields: Field[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [tag, next] = varintAt(bytes, at);
     const [number, end] = varintAt(bytes, next);
     const field = Number(tag >> 3n);
@@ -48,7 +48,7 @@ function packed(fields: readonly Field[], wanted: number): number[] {
   const block = fields.find(([field]) => field === wanted)?.[1];
   const numbers: number[] = [];
   if (!(block instanceof Uint8Array)) return numbers;
-  for (let at = 0; at < block.length; ) {
+  for (let at = 0; at < block.length;) {
     const [value, next] = varintAt(block, at);
     numbers.push(Number(value));
     at = next;

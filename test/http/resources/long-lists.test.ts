@@ -72,7 +72,7 @@ describe("a list", () => {
       throw new Error("unknown field");
     };
     const list = { name: "rows", slices: [[1]], item, clock: new SlowClock() };
-    expect(listResponse(list)).rejects.toThrow("unknown field");
+    await expect(listResponse(list)).rejects.toThrow("unknown field");
   });
 });
 

@@ -263,11 +263,13 @@ describe("writes to one database", () => {
     await users.update("w", { permissions: many });
     const last = `/write?db=${USER_PERMISSIONS_MAX - 1}`;
     expect(await write(basic("w:p"), last)).toBe("204 ");
-    expect(users.update("w", { permissions: [...many, "api"] })).rejects.toThrow(
+    await expect(users.update("w", { permissions: [...many, "api"] })).rejects.toThrow(
       `invalid permissions: at most ${USER_PERMISSIONS_MAX} may be given`,
     );
     const long = `write_points:${"d".repeat(PERMISSION_LENGTH_MAX)}`;
-    expect(users.update("w", { permissions: [long] })).rejects.toThrow("invalid permissions: ");
+    await expect(users.update("w", { permissions: [long] })).rejects.toThrow(
+      "invalid permissions: ",
+    );
   });
 });
 

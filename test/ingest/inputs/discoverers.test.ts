@@ -89,7 +89,7 @@ test("Kubernetes discovers nodes, services and endpoints", async () => {
   expect(await targets("kubernetes", resource("endpoint"))).toEqual([behind]);
   mock.hidesSlices = true;
   expect(await targets("kubernetes", resource("endpoint"))).toEqual([behind]);
-  expect(targets("kubernetes", resource(""))).rejects.toThrow(
+  await expect(targets("kubernetes", resource(""))).rejects.toThrow(
     "want node, pod, service or endpoint",
   );
 });
@@ -120,7 +120,7 @@ files = [${JSON.stringify(bad)}, ${JSON.stringify(join(scratch, "*.yml"))}]`;
   expect(await find()).toEqual(["b:1", "a:2"]);
   expect(problems).toEqual([expect.stringContaining(`${bad}: line 2: `)]);
   const check = checkSource({ name: "file-discovery", id: "" }, config, { clock: systemClock });
-  expect(check).rejects.toThrow("line 2");
+  await expect(check).rejects.toThrow("line 2");
 });
 
 test("the service test reports whether there are targets, or why not", async () => {
@@ -131,20 +131,20 @@ test("the service test reports whether there are targets, or why not", async () 
   for (const name of ["azure", "consul", "ec2", "gce", "kubernetes", "marathon", "triton"]) {
     await check(name);
   }
-  expect(check("dns")).rejects.toThrow("no [[dns]] is enabled");
-  expect(check("consul", "x")).rejects.toThrow('no [[consul]] "x" is enabled');
-  expect(check("swarm")).rejects.toThrow('unknown swarm cluster ""');
+  await expect(check("dns")).rejects.toThrow("no [[dns]] is enabled");
+  await expect(check("consul", "x")).rejects.toThrow('no [[consul]] "x" is enabled');
+  await expect(check("swarm")).rejects.toThrow('unknown swarm cluster ""');
   const none = loadConfig({ file: { path: "test.toml", text: 'data_dir = "/nowhere"' } }).config;
-  expect(checkSource({ name: "kubernetes", id: "" }, none, { clock: systemClock })).rejects.toThrow(
-    'unknown kubernetes cluster "default"',
-  );
-  expect(check("kubernetes", "k")).rejects.toThrow('unknown kubernetes cluster "k"');
-  expect(check("nerve")).rejects.toThrow("no [[nerve]] is enabled");
+  await expect(
+    checkSource({ name: "kubernetes", id: "" }, none, { clock: systemClock }),
+  ).rejects.toThrow('unknown kubernetes cluster "default"');
+  await expect(check("kubernetes", "k")).rejects.toThrow('unknown kubernetes cluster "k"');
+  await expect(check("nerve")).rejects.toThrow("no [[nerve]] is enabled");
 });
 
 test("a scraper without a discovery service gets an error that lists the choices", async () => {
   const { config } = loadConfig({ file: { path: "test.toml", text: 'data_dir = "/nowhere"' } });
   const open = (service: string) => discovererOf({ service, id: "x" }, config, systemClock);
-  expect(open("nerve")).rejects.toThrow("want static-discovery, file-discovery, dns, azure,");
-  expect(open("consul")).rejects.toThrow('there is no enabled [[consul]] with id = "x"');
+  await expect(open("nerve")).rejects.toThrow("want static-discovery, file-discovery, dns, azure,");
+  await expect(open("consul")).rejects.toThrow('there is no enabled [[consul]] with id = "x"');
 });

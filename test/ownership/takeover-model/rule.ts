@@ -40,10 +40,7 @@ export interface Budget {
 
 /** Faults that the test must find. */
 export type Slip =
-  | "asks nobody"
-  | "keeps the turn"
-  | "answers without what was sent"
-  | "joins unseen";
+  "asks nobody" | "keeps the turn" | "answers without what was sent" | "joins unseen";
 
 export interface Outcome {
   readonly states: number;

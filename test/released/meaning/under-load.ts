@@ -103,7 +103,7 @@ async function mixedSenders(s: Session): Promise<void> {
   const backfills: Promise<void>[] = [];
   try {
     // Adds connections until a write waits for some seconds, however fast the machine is.
-    for (let waitedMs = 0; waitedMs < 4_000 && backfills.length < 200; ) {
+    for (let waitedMs = 0; waitedMs < 4_000 && backfills.length < 200;) {
       backfills.push(...range(6).map(backfill));
       await Bun.sleep(1_000);
       const startMs = performance.now();

@@ -163,7 +163,7 @@ function firstHit(
   let first = Number.POSITIVE_INFINITY;
   for (const own of probes) {
     let low = 0;
-    for (let high = own.length; low < high; ) {
+    for (let high = own.length; low < high;) {
       const middle = (low + high) >> 1;
       if ((own[middle]?.at ?? 0) < moment) low = middle + 1;
       else high = middle;

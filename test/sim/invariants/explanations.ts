@@ -250,7 +250,7 @@ export class Explanations {
   #lasted(fault: Happened, until: number): boolean {
     const { delayMs } = this.#frame.alerts;
     let [from, to] = [fault.from, Math.min(fault.to, until)];
-    for (let grew = true; grew; ) {
+    for (let grew = true; grew;) {
       grew = false;
       for (const other of this.#happened) {
         if (!SILENCES.has(other.kind) && !DEATHS.has(other.kind)) continue;

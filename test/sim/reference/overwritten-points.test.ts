@@ -28,7 +28,7 @@ function play(script, points, { targets = 3, hasNextPoint = false } = {}) {
       const [code, second] = [Number(point[0] === "+"), Number(point.slice(1))];
       const line = `m,host=${host} code=${code} ${nowS - 30 + second}`;
       const write = { ...DBRP, precision: "s", body: new TextEncoder().encode(line) };
-      for (const left = sim.members.slice(0, targets); left.length > 0; ) {
+      for (const left = sim.members.slice(0, targets); left.length > 0;) {
         const [member] = left.splice(random.below(left.length), 1);
         member.run(() => void serverOf(member).engine.write(write));
         sim.run(random.below(2) * random.float() * jitterMs);

@@ -154,7 +154,7 @@ export class Network {
 
   /** Sends bytes from one side; they arrive in order, cut anywhere. */
   write(wire: Wire, side: 0 | 1, bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const left = bytes.length - at;
       const whole = left < 2 || this.#random.below(4) > 0;
       const size = whole ? left : 1 + this.#random.below(left - 1);

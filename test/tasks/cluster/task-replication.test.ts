@@ -148,7 +148,9 @@ describe("edits", () => {
     const sites = new Sites(1);
     const { table } = sites.site(1);
     const script = "x".repeat(4 * 1024 * 1024);
-    expect(table.save([{ key: "task/t", value: { script } }], [])).rejects.toThrow("too many");
+    await expect(table.save([{ key: "task/t", value: { script } }], [])).rejects.toThrow(
+      "too many",
+    );
     expect(table.get("task/t")).toBeUndefined();
     expect(table.counters()["task_edits_refused_large"]).toBe(1);
   });
@@ -158,7 +160,9 @@ describe("edits", () => {
     const { table } = sites.site(1);
     const all = Array.from({ length: 10_000 }, (_, i) => ({ key: `task/${i}`, value: {} }));
     await table.save(all, []);
-    expect(table.save([{ key: "task/more", value: {} }], [])).rejects.toThrow("at most 10000");
+    await expect(table.save([{ key: "task/more", value: {} }], [])).rejects.toThrow(
+      "at most 10000",
+    );
     await table.save([{ key: "task/1", value: { a: 1 } }], []);
     expect(table.get("task/1")).toEqual({ a: 1 });
     expect(table.counters()["task_edits_refused_full"]).toBe(1);

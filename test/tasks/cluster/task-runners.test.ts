@@ -367,9 +367,9 @@ describe("queries", () => {
     const endpoint = { what: "endpoint", task, endpoint: "e" } as const;
     expect(await runners.ask(memberId(2), endpoint)).toBe('{"series":null}');
     expect(await runners.ask(memberId(2), { ...endpoint, endpoint: "none" })).toBeUndefined();
-    expect(runners.ask("nobody", endpoint)).rejects.toThrow("unknown member nobody");
+    await expect(runners.ask("nobody", endpoint)).rejects.toThrow("unknown member nobody");
     sites.site(2).member.reachable = false;
-    expect(runners.ask(memberId(2), endpoint)).rejects.toThrow("refused");
+    await expect(runners.ask(memberId(2), endpoint)).rejects.toThrow("refused");
   });
 
   test("topic states are taken over once before a burst of starts", async () => {

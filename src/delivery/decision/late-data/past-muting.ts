@@ -28,7 +28,7 @@ export function wasSilenced(
   { fromMs, toMs }: Period,
 ): boolean {
   const matching = silences.during(event, fromMs, toMs);
-  for (let atMs = fromMs; ; ) {
+  for (let atMs = fromMs; ;) {
     const isOffHours = route !== undefined && mutingIntervals(route, atMs).length > 0;
     const untilMs = matching.reduce(
       (ms, { starts, ends }) => (starts.ms <= atMs ? Math.max(ms, ends.ms) : ms),

@@ -7,8 +7,7 @@ import { type ApiError, call } from "../../api/api.ts";
 
 /** The input of a backtest. */
 export type BacktestData =
-  | { readonly recording: string }
-  | { readonly start: string; readonly stop: string };
+  { readonly recording: string } | { readonly start: string; readonly stop: string };
 
 export interface DataChoice {
   readonly data: BacktestData;

@@ -585,7 +585,7 @@ describe("disabled services", () => {
       for (const id of ids) service.publish(event({ id }), "cluster");
       for (let minute = 0; minute < 30; minute++) await pass(60_000);
       // It has just been tried.
-      for (const before = fake.sent.length; fake.sent.length === before; ) await pass(1_000);
+      for (const before = fake.sent.length; fake.sent.length === before;) await pass(1_000);
       fake.answer = async () => SENT;
       fake.sent.length = 0;
       service.handlers.configured(["other"]);
