@@ -14,8 +14,7 @@ stream|from().measurement('cpu')|alert().id('cpu').crit(lambda: "usage" > 90).to
 
 const HANDLER = `topic: cpu
 id: ops
-kind: slack
-options: {channel: '#ops'}`;
+kind: slack`;
 
 /** Keeps what it takes in a file. */
 const RECEIVER = `const { port } = Bun.serve({ port: 0, hostname: "127.0.0.1", async fetch(request) {

@@ -175,7 +175,7 @@ describe("a receiver of all alerts that a handler notifies, too", () => {
     try {
       cluster = await TestCluster.open({
         alert: `${sharing()}\n  global-once = true`,
-        sections: `[[slack]]\n  enabled = true\n  global = true\n  url = "${slack.url}"\n`,
+        sections: `[[slack]]\n  enabled = true\n  global = true\n  channel = "#ops"\n  url = "${slack.url}"\n`,
       });
       cluster.defineHandler(cluster.at(1), "t", "ops", {
         kind: "slack",
