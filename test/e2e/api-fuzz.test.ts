@@ -386,8 +386,8 @@ async function rawFault(port: number, random: Random): Promise<string> {
   if (chance(random, 20)) return pipelined(port);
   const bytes = rawRequest(random);
   const answer = await raw(port, Buffer.from(bytes, "latin1"));
-  // 505 is the runtime's own word for a first line that names no version it knows.
-  const bad = /HTTP\/1\.[01] (?!505)5\d\d[\s\S]{0,300}/.exec(answer);
+  // The runtime responds with 501 to an unknown method, and with 505 to an unknown version.
+  const bad = /HTTP\/1\.[01] (?!50[15])5\d\d[\s\S]{0,300}/.exec(answer);
   return bad === null ? "" : `${JSON.stringify(bytes.slice(0, 200))} answered ${bad[0]}`;
 }
 
