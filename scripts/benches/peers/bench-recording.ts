@@ -28,6 +28,9 @@ function startStore(stack: AsyncDisposableStack): { readonly url: string; sample
     async fetch(request) {
       const { pathname, search } = new URL(request.url);
       if (pathname.endsWith("/write")) {
+        // Like Prometheus. vmalert then falls back to Snappy.
+        if (request.headers.get("content-encoding") === "zstd")
+          return new Response(null, { status: 415 });
         const count = countSeries(await request.bytes());
         store.samples += count;
         return new Response(null, { status: 204 });
