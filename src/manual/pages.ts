@@ -22,7 +22,6 @@ import knownFaultsPage from "../../docs/contributing/known-faults.md" with { typ
 import lateDataDetailsPage from "../../docs/contributing/late-data-details.md" with {
   type: "text",
 };
-import measurementsPage from "../../docs/contributing/measurements.md" with { type: "text" };
 import protocolPage from "../../docs/contributing/protocol.md" with { type: "text" };
 import rareCasesPage from "../../docs/contributing/rare-cases.md" with { type: "text" };
 import dataSourcesPage from "../../docs/data-sources.md" with { type: "text" };
@@ -124,7 +123,6 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["contributing/internal-limits.md", internalLimitsPage],
   ["contributing/known-faults.md", knownFaultsPage],
   ["contributing/late-data-details.md", lateDataDetailsPage],
-  ["contributing/measurements.md", measurementsPage],
   ["contributing/protocol.md", protocolPage],
   ["contributing/rare-cases.md", rareCasesPage],
   ["data-sources.md", dataSourcesPage],
