@@ -24,16 +24,10 @@ export const ON_HOSTS = {
 export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start":
     "takes minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
-  "./scripts/bench --only alerts-poll,history-search,rota-storm": "takes ten minutes",
-  "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
   "kapacitor tour": "runs until it is interrupted: see e2e/tour.test.ts",
   "kapacitor tour -port 8400": "runs until it is interrupted: see e2e/tour.test.ts",
   "./scripts/bench peers": "needs other programs, and takes an hour",
-  "./scripts/bench overload --rounds 1": "takes ten minutes",
-  "./scripts/bench rules": "takes minutes and two gigabytes",
-  "./scripts/bench aged": "takes minutes to generate a year of history",
-  "./scripts/bench --only fleet-long --rounds 1": "takes half an hour and three gigabytes",
   "./scripts/test": "is what runs this",
   "./scripts/test --quick": "runs a part of what ./scripts/test does",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
