@@ -215,3 +215,17 @@ test("the status shows that an alert is inhibited, muted or discarded, even afte
     ["nobody: discarded", "nobody: discarded"],
   ]);
 });
+
+test.each([
+  ["in the first wait of its group", 1],
+  ["between two messages of its group", 12],
+])("an alert that resolves %s names the receiver that it missed", (_, second) => {
+  const { at, raise, site } = start("db");
+  site.raise("db", "b", WARNING, { host: "other" });
+  at(second);
+  raise(WARNING);
+  at(second + 3);
+  raise(OK);
+  for (const later of [second + 4, 35, 200])
+    expect([later, at(later)]).toEqual([later, ["chat/webhook-0: resolved-unsent"]]);
+});
