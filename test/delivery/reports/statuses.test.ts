@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
+import { configOf } from "#test/support/wired-member.ts";
 
 const ROUTES = `
 route:
@@ -29,8 +30,8 @@ const HANDLERS = [
 ];
 
 /** The alert `a` of `topic`. The topic `jobs` has handlers, and the topic `db` takes the routes. */
-function start(topic, tags = {}) {
-  const site = new RoutedCluster(1, ROUTES, 1, 0, ["db"]);
+function start(topic, tags = {}, options = {}) {
+  const site = new RoutedCluster(1, ROUTES, 1, 0, ["db"], options);
   if (tags.to === "pager") site.rota(["anna", "ben"]);
   function addHandler(one) {
     const options = { type: "webhook", config: { url: `http://hooks.test/${one.id}` } };
@@ -216,11 +217,14 @@ test("the status shows that an alert is inhibited, muted or discarded, even afte
   ]);
 });
 
+const WITH_HISTORY = { config: configOf(""), isMonitored: false };
+
 test.each([
-  ["in the first wait of its group", 1],
-  ["between two messages of its group", 12],
-])("an alert that resolves %s names the receiver that it missed", (_, second) => {
-  const { at, raise, site } = start("db");
+  ["in the first wait of its group", 1, WITH_HISTORY],
+  ["between two messages of its group", 12, WITH_HISTORY],
+  ["while the history is turned off", 12, {}],
+])("an alert that resolves %s names the receiver that it missed", (_, second, options) => {
+  const { at, raise, site } = start("db", {}, options);
   site.raise("db", "b", WARNING, { host: "other" });
   at(second);
   raise(WARNING);
@@ -228,4 +232,12 @@ test.each([
   raise(OK);
   for (const later of [second + 4, 35, 200])
     expect([later, at(later)]).toEqual([later, ["chat/webhook-0: resolved-unsent"]]);
+});
+
+test("a resolved alert whose receiver has no integrations has missed nobody", () => {
+  const { at, raise } = start("db", { to: "nobody" }, WITH_HISTORY);
+  raise(WARNING);
+  at(3);
+  raise(OK);
+  expect(at(35)).toEqual(["nobody: discarded"]);
 });
