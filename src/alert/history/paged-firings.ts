@@ -10,8 +10,7 @@ const SENT_TO_PERSON = /^"send","(?!global:|former:)[^":]+:[^"]+","sent"/;
 const SILENCED = /^"[^"]*","(un)?silenced"/;
 
 /** Rules out most lines without reading their head. */
-const mayInvolvePerson = (line: string): boolean =>
-  line.startsWith('["d"') ? line.includes('"sent"') : !line.startsWith('["e"');
+const mayMatter = (line: string): boolean => !line.startsWith('["d"') || line.includes('"sent"');
 
 function involvesPerson({ kind, rest }: LineHead): boolean {
   if (kind === "a") return !SILENCED.test(rest);
@@ -23,28 +22,27 @@ export type LineScan = (visit: (line: string) => void) => Promise<void>;
 
 /** Returns a predicate for the lines of these firings. */
 export async function findPagedFirings(scan: LineScan): Promise<(line: string) => boolean> {
-  const alerts = new Map<string, { pages: Set<number>; recoveries: number[] }>();
+  const alerts = new Map<string, { pages: number[]; recoveries: number[] }>();
   await scan((line) => {
-    const head = mayInvolvePerson(line) ? headOfLine(line) : undefined;
-    if (head === undefined || !involvesPerson(head)) return;
-    const known = alerts.get(head.alert) ?? { pages: new Set(), recoveries: [] };
-    known.pages.add(head.timeMs);
+    const head = mayMatter(line) ? headOfLine(line) : undefined;
+    if (head === undefined) return;
+    const isRecovery = head.kind === "e" && head.level === OK;
+    if (!isRecovery && !involvesPerson(head)) return;
+    const known = alerts.get(head.alert) ?? { pages: [], recoveries: [] };
+    (isRecovery ? known.recoveries : known.pages).push(head.timeMs);
     // A substring would keep its whole part in memory.
     if (!alerts.has(head.alert)) alerts.set(structuredClone(head.alert), known);
   });
-  if (alerts.size === 0) return () => false;
-  await scan((line) => {
-    const head = line.startsWith('["e"') ? headOfLine(line) : undefined;
-    if (head?.level === OK) alerts.get(head.alert)?.recoveries.push(head.timeMs);
-  });
   // A firing is identified by the number of recoveries before it.
-  const firings = new Map(
-    [...alerts].map(([alert, { pages, recoveries }]) => {
-      recoveries.sort((a, b) => a - b);
-      const paged = new Set([...pages].map((ms) => partitionPoint(recoveries, (at) => at < ms)));
-      return [alert, { paged, recoveries }];
-    }),
-  );
+  const firings = new Map<string, { paged: ReadonlySet<number>; recoveries: readonly number[] }>();
+  for (const [alert, { pages, recoveries }] of alerts) {
+    if (pages.length === 0) continue;
+    recoveries.sort((a, b) => a - b);
+    const paged = new Set(pages.map((ms) => partitionPoint(recoveries, (at) => at < ms)));
+    firings.set(alert, { paged, recoveries });
+  }
+  alerts.clear();
+  if (firings.size === 0) return () => false;
   return (line) => {
     const head = headOfLine(line);
     const known = head && firings.get(head.alert);
