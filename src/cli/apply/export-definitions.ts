@@ -152,12 +152,12 @@ function existingFiles(directory: string, path: string): readonly string[] {
 /** The changes that give a definition's own files the server's version, or remove them. */
 export function fileChangesOf(directory: string, pair: Pair, options: PairOptions): FileChanges {
   const { exported: actual, path } = pair;
-  const existing = existingFiles(directory, path);
+  const existing = options.source === undefined ? [] : existingFiles(directory, path);
   const changes = new Map<string, string | undefined>(existing.map((file) => [file, undefined]));
   for (const [ending, text] of Object.entries(actual ? textsAt(path, actual) : {})) {
     const file =
       existing.find((one) => one.replace(/\.yml$/, ".yaml") === path + ending) ?? path + ending;
-    const old = localText(directory, file);
+    const old = existing.includes(file) ? localText(directory, file) : undefined;
     const isSettings = ending === ".yaml" && old !== undefined;
     const next = (isSettings && patchedSettings(pair, file, old, options)) || text;
     if (next === old) changes.delete(file);

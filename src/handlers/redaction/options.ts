@@ -5,11 +5,13 @@ import { FOR_READERS, type RedactionStyle, redact, type Secrecy } from "#lib/sec
 import { HANDLER_KINDS } from "../kinds/registry.ts";
 
 const KINDS = new Map(HANDLER_KINDS.map((kind) => [kind.kind, kind]));
+const NO_OPTIONS: ReadonlyMap<string, Secrecy> = new Map();
 
 /** Empty for an unknown kind, such as one from a newer member. */
 export function optionSecrecy(kind: string): ReadonlyMap<string, Secrecy> {
   const options = KINDS.get(kind)?.options;
-  const properties = Object.entries(options === undefined ? {} : propertiesOf(options));
+  if (options === undefined) return NO_OPTIONS;
+  const properties = Object.entries(propertiesOf(options));
   return new Map(properties.map(([name, schema]) => [name.toLowerCase(), secrecyOf(schema)]));
 }
 

@@ -77,6 +77,9 @@ export function redactScript(script: string, style: RedactionStyle = FOR_READERS
   return { text: shown === script ? script : shown, secretVars };
 }
 
+const optionName = (property: string): string =>
+  property.replace(/(?<=[a-z]{2})[A-Z]/g, "-$&").toLowerCase();
+
 /** Adds to `secretVars` the vars that stand where a string would be redacted. */
 function redactLiterals(script: string, secretVars: Set<string>, style: RedactionStyle): string {
   let options: ReadonlyMap<string, Secrecy> = new Map();
@@ -106,9 +109,9 @@ function redactLiterals(script: string, secretVars: Set<string>, style: Redactio
     const isProm = word === "queryProm" || word === "recordProm";
     const opened = isProm ? QUERY_SECRETS : optionSecrecy(word.toLowerCase());
     if (opened.size > 0 || word === "alert") options = opened;
-    const option = word.replace(/(?<=[a-z]{2})[A-Z]/g, "-$&").toLowerCase();
-    inSecret = isSecretName(word) || options.get(option) === "secret" || secretVars.has(word);
-    [next, further] = ARGUMENTS.get(options.get(option) === "address" ? "post" : word) ?? [];
+    const secrecy = options.size > 0 ? options.get(optionName(word)) : undefined;
+    inSecret = isSecretName(word) || secrecy === "secret" || secretVars.has(word);
+    [next, further] = ARGUMENTS.get(secrecy === "address" ? "post" : word) ?? [];
     return token;
   };
   return script.replace(SCRIPT_TOKEN, (token, literal, word, opens) => {

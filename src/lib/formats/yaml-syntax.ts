@@ -70,14 +70,17 @@ function parseOnce(text: string): YamlSyntax {
     intAsBigInt: true,
     prettyErrors: false,
     lineCounter,
-    customTags: (tags) =>
-      tags
-        .filter(
-          (tag) => typeof tag === "string" || (tag.format !== "TIME" && tag.tag !== TIMESTAMP),
-        )
-        .map(requiringDigit),
+    customTags: (tags) => tags.flatMap((tag) => adjusted.getOrInsertComputed(tag, adjust)),
   });
   return { documents, text, lineAt: (offset) => lineCounter.linePos(offset).line };
+}
+
+/** The library builds a schema for each document, and a directory has thousands of small ones. */
+const adjusted = new Map<Tags[number], Tags>();
+
+function adjust(tag: Tags[number]): Tags {
+  const isTime = typeof tag !== "string" && (tag.format === "TIME" || tag.tag === TIMESTAMP);
+  return isTime ? [] : [requiringDigit(tag)];
 }
 
 /** The library's patterns also take `e1`, `.` and `0x_` for numbers, which Go reads as strings. */
