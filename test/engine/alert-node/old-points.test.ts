@@ -349,6 +349,50 @@ describe("a correct sender", () => {
   });
 });
 
+describe.each([
+  "period(30s).every(30s)|mean('v').as('v')",
+  "period(30s).every(30s)|median('v').as('v')",
+  "period(30s).every(15s)|mean('v').as('v')",
+])("behind window().%s", (nodes) => {
+  /** Each write has the six points since the one before. */
+  const writeNewestFirst = async (sender, values) => {
+    for (const value of values) {
+      const times = [0, 5, 10, 15, 20, 25].map((ago) => sender.nowS - ago);
+      await sender.write(value, times);
+      await sender.wait(30);
+    }
+  };
+
+  test("a sender that writes its newest point first recovers at once, and fires again", async () => {
+    const sender = new Sender(alert(`|window().${nodes}`));
+    await writeNewestFirst(sender, [1, 99, 99, 1, 1]);
+    expect(sender.levels).toBe("CRITICAL OK");
+    await writeNewestFirst(sender, [99, 99]);
+    expect(sender.levels).toBe("CRITICAL OK CRITICAL");
+  });
+
+  test("a backfill of the sender's outage resolves nothing", async () => {
+    const sender = new Sender(alert(`|window().${nodes}`));
+    await sender.report(99, 7);
+    await sender.wait(600);
+    await sender.report(99, 1);
+    const missed = Array.from({ length: 50 }, (_, i) => sender.nowS - 20 - 10 * i);
+    await sender.write(1, missed);
+    await sender.report(99, 9);
+    expect(sender.levels).toBe("CRITICAL");
+  });
+
+  test("a delayed copy of the last healthy write resolves nothing", async () => {
+    const sender = new Sender(alert(`|window().${nodes}`));
+    await sender.report(1, 3);
+    const healthy = [30, 20, 10].map((ago) => sender.nowS - ago);
+    await sender.report(99, 4);
+    await sender.write(1, healthy);
+    await sender.report(99, 9);
+    expect(sender.levels).toBe("CRITICAL");
+  });
+});
+
 test("in a replay, the last point sets the level", async () => {
   const sender = new Sender(alert(), { name: "replay-1" });
   await sender.write(97, [NOW_S]);
