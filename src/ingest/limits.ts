@@ -36,6 +36,9 @@ export const CONNECTIONS_MAX = 10_000;
 /** Maximum length of a Graphite or OpenTSDB line. A longer line closes the connection. */
 export const TEXT_LINE_BYTES_MAX = 64 * 1024;
 
+/** A line listener stops reading while this many bytes wait to be parsed. */
+export const QUEUED_LINE_BYTES_MAX = 4 * 1024 * 1024;
+
 /** Maximum cached series names per listener. The cache is cleared when it is full. */
 export const SERIES_NAMES_MAX = 100_000;
 
