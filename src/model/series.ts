@@ -83,11 +83,6 @@ export class Series {
     this.newestMs = ms;
   }
 
-  /** True if the time lies between the two newest timestamps, so that its point is no repetition. */
-  isInLastStep(ms: number): boolean {
-    return ms < this.newestMs && this.newestMs - ms < this.#stepMs;
-  }
-
   setSlot(slot: number, value: unknown): void {
     if (this.slots === NO_SLOTS) this.slots = [];
     const slots = this.slots as unknown[];

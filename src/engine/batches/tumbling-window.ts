@@ -17,7 +17,7 @@ import { ForwardingNode, sendPointOfRun } from "../receiver.ts";
 import type { BufferedPoints } from "../runtime/task-budget.ts";
 import { type SnapshotReader, savedList, savedNumber, savedText } from "../snapshots/snapshot.ts";
 import { TimedState } from "../time/timed-state.ts";
-import { isOldPoint, isStale, leavesPresent, type TimeServices } from "../time/timeline.ts";
+import { isOldPoint, leavesPresent, type TimeServices } from "../time/timeline.ts";
 import { type BatchFold, FoldedBatch } from "./batch-fold.ts";
 import type { ClosingWindow } from "./closing-window.ts";
 
@@ -93,10 +93,8 @@ export class TumblingWindow extends ForwardingNode {
     if (span === undefined) span = this.#open(group, point.series.name, timeMs, timeNs);
     else if (isDue(span, timeMs, timeNs)) this.#close(group, span, timeMs, timeNs);
     else if (span.size === 0 && this.#isTooOld(span, timeMs, timeNs)) return;
-    if (isOldPoint(point, this.#services)) {
-      const periodMs = Number(this.#options.every) / 1e6;
-      span.hasOldPoints ||= isStale(point, span.nextMs - periodMs, periodMs);
-    }
+    if (isOldPoint(point, this.#services))
+      span.hasOldPoints ||= this.#isTooOld(span, timeMs, timeNs);
     this.#add(span, point);
   }
 

@@ -29,7 +29,7 @@ import type { QueueTarget } from "../snapshots/queue-reader.ts";
 import { POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import { savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
 import { TimedState } from "../time/timed-state.ts";
-import { isOldPoint, isStale, leavesPresent, type TimeServices } from "../time/timeline.ts";
+import { isOldPoint, leavesPresent, type TimeServices } from "../time/timeline.ts";
 
 interface Options {
   readonly period: DurationNs;
@@ -193,10 +193,8 @@ class TimeWindow extends ForwardingNode {
       this.#spans.at(group, timeMs, series) ??
       this.#open(group, series.name, timeMs, timeNs, mustFill);
     this.#held.add(1);
-    if (isOldPoint(point, this.#services)) {
-      const periodMs = Number(this.#options.period) / 1e6;
-      span.hasOldPoints ||= isStale(point, span.nextMs - periodMs, periodMs);
-    }
+    if (isOldPoint(point, this.#services))
+      span.hasOldPoints ||= timeMs < addDuration(span.nextMs, span.nextNs, this.#minusPeriod).ms;
     if (this.#options.every === 0) {
       span.push(point);
       this.#advance(group, span, timeMs, timeNs);

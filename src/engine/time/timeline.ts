@@ -92,14 +92,6 @@ export function isOldPoint({ series, timeMs }: Point, services: TimeServices): b
 }
 
 /**
- * True if an old point misrepresents the window that begins at `startMs`. A sender that writes its
- * newest point first has opened the window with it, and the rest of that write is just as recent.
- */
-export function isStale({ series, timeMs }: Point, startMs: number, periodMs: number): boolean {
-  return timeMs < (series.isInLastStep(timeMs) ? startMs - periodMs : startMs);
-}
-
-/**
  * Returns how long a series must lack newer points before one that is `ageMs` older than the newest
  * counts. A point within the last interval shows that the sender does not keep that interval.
  */

@@ -363,9 +363,11 @@ describe.each([
     }
   };
 
-  test("a sender that writes its newest point first recovers at once, and fires again", async () => {
+  test("a sender that writes its newest point first recovers a minute later, and fires again", async () => {
     const sender = new Sender(alert(`|window().${nodes}`));
     await writeNewestFirst(sender, [1, 99, 99, 1, 1]);
+    expect(sender.levels).toBe("CRITICAL");
+    await writeNewestFirst(sender, [1, 1]);
     expect(sender.levels).toBe("CRITICAL OK");
     await writeNewestFirst(sender, [99, 99]);
     expect(sender.levels).toBe("CRITICAL OK CRITICAL");
@@ -391,6 +393,20 @@ describe.each([
     await sender.report(99, 9);
     expect(sender.levels).toBe("CRITICAL");
   });
+});
+
+test("the points of a short pause that follow the present one do not resolve a low count", async () => {
+  const window = "|window().period(50s).every(10s)|count('v').as('v')";
+  const sender = new Sender(alert(window, `.crit(lambda: "v" < 8)`));
+  await sender.report(1, 8);
+  await sender.wait(80);
+  await sender.report(1, 1);
+  await sender.write(
+    1,
+    Array.from({ length: 8 }, (_, i) => sender.nowS - 90 + 10 * i),
+  );
+  await sender.report(1, 12);
+  expect(sender.levels).toBe("CRITICAL");
 });
 
 test("in a replay, the last point sets the level", async () => {
