@@ -15,19 +15,20 @@ afterEach(async () => {
 
 async function listening(options: ConstructorParameters<typeof TakenPoints>[0] = {}) {
   const points = new TakenPoints(options);
+  const refused = [];
   const made = new OpentsdbListener({
     bind: "127.0.0.1:0",
     clock: systemClock,
     points: points.batches,
     tls: undefined,
-    refused: () => {},
+    refused: (error) => refused.push(error),
   });
   open.push(made);
-  return { points, port: await made.open() };
+  return { points, refused, port: await made.open() };
 }
 
-test("telnet answers only what went wrong", async () => {
-  const { points, port } = await listening();
+test("an invalid put is reported but gets no reply, which could reset the connection", async () => {
+  const { points, port, refused } = await listening();
   let heard = "";
   const socket = connect(port, "127.0.0.1");
   socket.on("data", (chunk) => {
@@ -35,11 +36,12 @@ test("telnet answers only what went wrong", async () => {
   });
   socket.write("put sys.cpu.user 1356998400 42.5 host=web01 cpu=0\nput\nput a 1 x b=c\n");
   socket.write("put sys.cpu.user 1356998400123 1 host=web01\nsleep\n");
-  await until("three answers", () => heard.split("\n").length === 4);
-  expect(heard).toBe(
-    "put: illegal argument: not enough arguments (need least 4, got 0)\n" +
-      "put: illegal argument: Unable to parse value: x\nunknown command: sleep\n",
-  );
+  await until("the last reply", () => heard.endsWith("sleep\n"));
+  expect(heard).toBe("unknown command: sleep\n");
+  expect(refused).toEqual([
+    "not enough arguments (need least 4, got 0)",
+    "Unable to parse value: x",
+  ]);
   expect(points.lines).toEqual([
     "sys.cpu.user,cpu=0,host=web01 value=42.5 1356998400000000000",
     "sys.cpu.user,host=web01 value=1 1356998400123000000",

@@ -70,20 +70,22 @@ export class OpentsdbListener {
     return { ...this.#points.counters, ...this.#server.counters };
   }
 
-  /** Handles a telnet command. As in OpenTSDB, a successful `put` gets no reply. */
+  /**
+   * Handles a telnet command. Not even an invalid `put` gets a reply: a sender that has closed its
+   * connection would answer with a reset, and discard the lines that it has not sent yet.
+   */
   #respond(text: string): string | undefined {
     const [command, ...words] = text.trim().split(/\s+/);
     if (command === undefined || command === "") return undefined;
     if (command === "version") return "kapacitor, as OpenTSDB\n";
     if (command !== "put") return `unknown command: ${command.slice(0, 100)}\n`;
     const point = readPut(words);
-    if (point.ok) {
-      this.#points.keep(point.point);
-      return undefined;
+    if (point.ok) this.#points.keep(point.point);
+    else {
+      this.#points.counters.points_parse_fail++;
+      this.#refused(point.error);
     }
-    this.#points.counters.points_parse_fail++;
-    this.#refused(point.error);
-    return `put: illegal argument: ${point.error}\n`;
+    return undefined;
   }
 }
 
