@@ -61,7 +61,8 @@ test("topics that are wrong or refused keep no other from being read, and are as
   broker.refused.clear();
   await until("it is granted", () => {
     clock.advance(10_000);
-    return told.at(-1) === "secret: granted";
+    // After 30 seconds, the connection is also reported as stable.
+    return told.includes("secret: granted");
   });
   expect(broker.asked.filter((topic) => topic === "open")).toEqual(["open"]);
 });
