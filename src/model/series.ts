@@ -42,6 +42,8 @@ export class Series {
   id = 0;
   /** The engine's record of the host that sends the series, once a point has arrived. */
   host: unknown = undefined;
+  /** The index of the series' last point in the write whose order was checked last. */
+  indexInWrite = 0;
   newestMs = Number.NEGATIVE_INFINITY;
   /** The newest timestamp that has arrived after a newer one, or that may have, like the first. */
   lateMs = Number.NEGATIVE_INFINITY;

@@ -43,6 +43,7 @@ import { RetriedWrites } from "./retried-writes.ts";
 import type { TaskMaster } from "./task-master.ts";
 import { UnsafeWriteError } from "./unsafe-write-error.ts";
 import { type QueuedWrite, type WriteLane, WriteLanes } from "./write-lanes.ts";
+import { oldestFirst } from "./write-order.ts";
 
 /** The defaults are in limits.ts. */
 export interface WriteQueueLimits {
@@ -68,12 +69,12 @@ interface Job extends QueuedWrite {
   readonly queuedMs: number;
   readonly resolve: (outcome: WriteOutcome) => void;
   readonly fail: (error: unknown) => void;
-  /** Also used to parse deferred fields while the points are pushed. */
+  /** Set when parsing has begun. */
   cursor: PointCursor | undefined;
   /** The version of the fork when parsing began, whose tasks chose the fields of the points. */
   forkVersion: number;
-  /** Set when the whole body has been read. */
-  written: readonly Point[] | undefined;
+  /** Set when the whole body has been read. It parses deferred fields while the points are pushed. */
+  written: ParsedPoints | undefined;
   /** The written points, and then those of each loopback round. */
   points: readonly Point[] | undefined;
   next: number;
@@ -326,13 +327,12 @@ export class WriteQueue {
       return this.#reject(job, { kind: "overloaded" });
     }
     this.#master.kafka.beginWrite(part, isRepeated);
-    job.next = this.#push(points, job.next, job.cursor, job);
+    job.next = this.#push(points, job.next, job.rounds === 0 ? job.written : undefined, job);
     this.#master.kafka.endWrite();
     if (job.next < points.length) return true;
     if (this.#master.hasLoopback && job.rounds < LOOPBACK_ROUNDS_AWAITED) {
       job.rounds++;
       job.points = this.#master.takeLoopback();
-      job.cursor = undefined;
       job.next = 0;
       return true;
     }
@@ -419,17 +419,19 @@ export class WriteQueue {
     } catch (error) {
       return this.#reject(job, { kind: "malformed", errors: [errorMessage(error)] });
     }
-    const { errors, points, lines, recoded, bad, firstBad } = cursor;
+    const { errors, lines, recoded, bad, firstBad } = cursor;
     const keepsGood = "open" in chunk || chunk.keepsGood === true;
     if (errors.length > 0 && !keepsGood) return this.#reject(job, { kind: "malformed", errors });
-    this.futurePoint = findFuturePoint(points, this.#services.clock) ?? this.futurePoint;
+    // A partition's records must give the same results however they are cut into chunks.
+    const written = chunk.part === undefined ? oldestFirst(cursor, this.#services) : cursor;
+    this.futurePoint = findFuturePoint(written.points, this.#services.clock) ?? this.futurePoint;
     if (this.#canJoin(job)) {
       lane.removeFirst();
       lane.joined ??= new JoinedWrites();
-      lane.joined.add(job, cursor);
+      lane.joined.add(job, written);
     }
-    job.written = points;
-    job.points = points;
+    job.written = written;
+    job.points = written.points;
     const isRepeatable = bad > 0 && cursor.lacksTimestamps === false;
     job.outcome =
       recoded === 0 && bad === 0
@@ -487,12 +489,12 @@ export class WriteQueue {
   }
 
   /** The backlog of a partitioned source stays in its broker, which has its own metric. */
-  #recordProgress({ chunk, written: points, queuedMs }: Job): void {
-    if (points === undefined || chunk.part !== undefined) return;
+  #recordProgress({ chunk, written, queuedMs }: Job): void {
+    if (written === undefined || chunk.part !== undefined) return;
     const { mayWait, ticket } = chunk;
     // A periodic sender is idle between its writes, however long they are gathered.
     const sinceMs = mayWait === true ? undefined : (ticket?.arrivedMs ?? queuedMs);
-    this.#services.backlogs?.recordWrite(points, ticket?.senderId ?? "", sinceMs);
+    this.#services.backlogs?.recordWrite(written.points, ticket?.senderId ?? "", sinceMs);
   }
 
   #finish(job: Job): void {

@@ -363,11 +363,9 @@ describe.each([
     }
   };
 
-  test("a sender that writes its newest point first recovers a minute later, and fires again", async () => {
+  test("a sender that writes its newest point first recovers at once, and fires again", async () => {
     const sender = new Sender(alert(`|window().${nodes}`));
     await writeNewestFirst(sender, [1, 99, 99, 1, 1]);
-    expect(sender.levels).toBe("CRITICAL");
-    await writeNewestFirst(sender, [1, 1]);
     expect(sender.levels).toBe("CRITICAL OK");
     await writeNewestFirst(sender, [99, 99]);
     expect(sender.levels).toBe("CRITICAL OK CRITICAL");
