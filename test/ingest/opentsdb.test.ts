@@ -27,7 +27,7 @@ async function listening(options: ConstructorParameters<typeof TakenPoints>[0] =
   return { points, refused, port: await made.open() };
 }
 
-test("an invalid put is reported but gets no reply, which could reset the connection", async () => {
+test("an invalid line is reported but gets no reply, which could reset the connection", async () => {
   const { points, port, refused } = await listening();
   let heard = "";
   const socket = connect(port, "127.0.0.1");
@@ -35,12 +35,13 @@ test("an invalid put is reported but gets no reply, which could reset the connec
     heard += chunk;
   });
   socket.write("put sys.cpu.user 1356998400 42.5 host=web01 cpu=0\nput\nput a 1 x b=c\n");
-  socket.write("put sys.cpu.user 1356998400123 1 host=web01\nsleep\n");
-  await until("the last reply", () => heard.endsWith("sleep\n"));
-  expect(heard).toBe("unknown command: sleep\n");
+  socket.write("put sys.cpu.user 1356998400123 1 host=web01\nsys.load 1 1 a=b\nexit\n");
+  await until("the last reply", () => heard.endsWith("exit\n"));
+  expect(heard).toBe("unknown command: exit\n");
   expect(refused).toEqual([
     "not enough arguments (need least 4, got 0)",
     "Unable to parse value: x",
+    "unknown command: sys.load",
   ]);
   expect(points.lines).toEqual([
     "sys.cpu.user,cpu=0,host=web01 value=42.5 1356998400000000000",

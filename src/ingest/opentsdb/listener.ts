@@ -22,6 +22,9 @@ export interface OpentsdbOptions {
   readonly refused: (error: string) => void;
 }
 
+/** OpenTSDB's other telnet commands. Any other line is an invalid point. */
+const UNSUPPORTED_COMMANDS: readonly string[] = ["dropcaches", "exit", "help", "stats"];
+
 export class OpentsdbListener {
   readonly #points: PointBatches;
   readonly #server: LineServer;
@@ -71,15 +74,18 @@ export class OpentsdbListener {
   }
 
   /**
-   * Handles a telnet command. Not even an invalid `put` gets a reply: a sender that has closed its
+   * Handles a telnet command. An invalid line gets no reply: a sender that has closed its
    * connection would answer with a reset, and discard the lines that it has not sent yet.
    */
   #respond(text: string): string | undefined {
     const [command, ...words] = text.trim().split(/\s+/);
     if (command === undefined || command === "") return undefined;
     if (command === "version") return "kapacitor, as OpenTSDB\n";
-    if (command !== "put") return `unknown command: ${command.slice(0, 100)}\n`;
-    const point = readPut(words);
+    if (UNSUPPORTED_COMMANDS.includes(command)) return `unknown command: ${command}\n`;
+    const point =
+      command === "put"
+        ? readPut(words)
+        : { ok: false as const, error: `unknown command: ${command.slice(0, 100)}` };
     if (point.ok) this.#points.keep(point.point);
     else {
       this.#points.counters.points_parse_fail++;
