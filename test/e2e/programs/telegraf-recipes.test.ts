@@ -4,14 +4,7 @@
  */
 
 import { afterAll, describe, expect, test } from "bun:test";
-import {
-  appendFileSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { dirname, join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
@@ -60,7 +53,8 @@ class Host {
 
   constructor() {
     mkdirSync(this.disk);
-    run("mount", "-t", "tmpfs", "-o", "size=100m", "tmpfs", this.disk);
+    run("mount", "-t", "tmpfs", "-o", "size=1000m", "tmpfs", this.disk);
+    writeFileSync(join(this.disk, "log"), Buffer.alloc(100_500_000, 1));
     const timer = setInterval(() => this.#count(), 500);
     undo.push(() => {
       clearInterval(timer);
@@ -106,8 +100,9 @@ class Host {
     this.write("proc/loadavg", `${load} ${load} ${load} 1/100 1000\n`);
     this.write("sys/class/hwmon/hwmon0/temp1_input", isBroken ? "91000\n" : "45000\n");
     this.write("shop.pem", readFileSync(this.path(isBroken ? "10.pem" : "90.pem")));
-    if (isBroken) writeFileSync(join(this.disk, "log"), Buffer.alloc(100_500_000, 1));
-    else rmSync(join(this.disk, "log"), { force: true });
+    // Resizing fills the disk in one step. Telegraf could see a file that is still being written,
+    // which would raise a warning before the critical alert.
+    run("mount", "-o", `remount,size=${isBroken ? 100 : 1000}m`, this.disk);
   }
 
   #count() {
