@@ -28,6 +28,7 @@ import {
   needsBinary,
   needsMorePrograms,
   needsOnlyKafka,
+  runsAlone,
   testFiles,
 } from "./testing/tiers.ts";
 
@@ -165,7 +166,9 @@ async function runOnce(): Promise<void> {
     if (batch.some(needsBinary) && !(await built)) return;
     record(await runBatch(batch, { isDefaultTier, isFullSize }));
   };
-  await inParallel(readyFirst(batches.filter((batch) => !isRealTime(batch))), workers, run);
+  const ordinary = batches.filter((batch) => !isRealTime(batch) && !runsAlone(batch));
+  await inParallel(readyFirst(ordinary), workers, run);
+  for (const batch of batches.filter(runsAlone)) await run(batch);
   await inParallel(batches.filter(isRealTime).values(), workers, run);
 }
 

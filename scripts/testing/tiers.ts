@@ -150,9 +150,24 @@ export function isRealTime(batch: readonly string[]): boolean {
   return batch.some((file) => REAL_TIME.includes(file));
 }
 
+/**
+ * These run one at a time, because other tests would starve them. They wait for a backtest, whose
+ * process has a low priority, or need 75 alerts to arrive within a `group_wait` of two seconds.
+ */
+const ALONE: readonly string[] = [
+  "test/e2e/chat/charts.test.ts",
+  "test/e2e/pages/messages.test.ts",
+  "test/e2e/pages/paging-defaults.test.ts",
+  "test/e2e/pages/rule-file-editor.test.ts",
+];
+
+export function runsAlone(batch: readonly string[]): boolean {
+  return batch.some((file) => ALONE.includes(file));
+}
+
 export function testFiles(): readonly string[] {
   const files = [...new Bun.Glob("test/**/*.test.{ts,tsx}").scanSync()].sort();
-  const missing = [...MAIN_JOBS, ...SLOW, ...OWN_PROCESS, ...REAL_TIME].filter(
+  const missing = [...MAIN_JOBS, ...SLOW, ...OWN_PROCESS, ...REAL_TIME, ...ALONE].filter(
     (file) => !files.includes(file),
   );
   if (missing.length > 0) throw new Error(`tiers.ts lists missing files: ${missing.join(", ")}`);
