@@ -407,6 +407,32 @@ test("the points of a short pause that follow the present one do not resolve a l
   expect(sender.levels).toBe("CRITICAL");
 });
 
+describe.each([
+  ["a standalone server", undefined],
+  [
+    "a cluster member",
+    { hold: () => false, isHolding: () => false, setBackFrom() {}, settled() {} },
+  ],
+])("on %s, writes with several points in order delay no recovery", (_, observer) => {
+  test.each([
+    "",
+    "|window().period(10s).every(30s)|mean('v').as('v')",
+    "|window().period(30s).every(30s)|mean('v').as('v')",
+    "|window().period(30s).every(10s)|mean('v').as('v')",
+  ])("with the nodes '%s'", async (nodes) => {
+    const sender = new Sender(alert(nodes));
+    sender.server.site.engine.replicas.observer = observer;
+    for (const value of [1, 99, 99, 1, 1, 99, 99, 1, 1]) {
+      await sender.write(
+        value,
+        [25, 20, 15, 10, 5, 0].map((ago) => sender.nowS - ago),
+      );
+      await sender.wait(30);
+    }
+    expect(sender.levels).toBe("CRITICAL OK CRITICAL OK");
+  });
+});
+
 test("in a replay, the last point sets the level", async () => {
   const sender = new Sender(alert(), { name: "replay-1" });
   await sender.write(97, [NOW_S]);
