@@ -63,6 +63,18 @@ describe("a sender that writes its newest point first", () => {
     expect(levelsOf(server)).toBe("CRITICAL");
   });
 
+  test("keeps an alert firing that covers several series", async () => {
+    const server = new Server(`stream|from().measurement('m')${HIGH}`);
+    await server.write(
+      linesOf([
+        ["a", 99, 0],
+        ["a", 99, -10],
+        ["b", 1, -20],
+      ]),
+    );
+    expect(levelsOf(server)).toBe("CRITICAL");
+  });
+
   test("gets the fields of the right point in its event", async () => {
     const server = new Server(source("m") + HIGH);
     for (const agoS of [60, 0]) {
@@ -80,10 +92,11 @@ describe("a sender that writes its newest point first", () => {
 });
 
 describe("a write keeps the order of its lines", () => {
+  const valuesIn = ({ results }) => results.map(({ text }) => Number(/v=(\d+)/.exec(text)[1]));
   const valuesOf = async (...bodies) => {
     const server = new Server("stream|from().measurement('m')");
     for (const points of bodies) await server.write(linesOf(points));
-    return server.results.map(({ text }) => Number(/v=(\d+)/.exec(text)[1]));
+    return valuesIn(server);
   };
 
   test("if only different series are out of order", async () => {
@@ -96,14 +109,16 @@ describe("a write keeps the order of its lines", () => {
     expect(await valuesOf(points, points.slice(1))).toEqual([1, 2, 3, 4, 2, 3, 4]);
   });
 
-  test("for the other series of a write in which one is newest first", async () => {
-    const points = [
-      ["a", 1, 0],
-      ["b", 2, -2],
-      ["c", 4, 0],
-      ["c", 3, -10],
-    ];
-    expect(await valuesOf(points)).toEqual([1, 2, 3, 4]);
+  test("for the other measurements of a write in which one is newest first", async () => {
+    const server = new Server("stream|from()");
+    const others = line("n", "c", 4, NOW_S) + line("n", "c", 3, NOW_S - 10);
+    await server.write(
+      linesOf([
+        ["a", 1, 0],
+        ["b", 2, -2],
+      ]) + others,
+    );
+    expect(valuesIn(server)).toEqual([1, 2, 3, 4]);
   });
 
   test.each([

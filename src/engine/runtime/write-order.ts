@@ -1,23 +1,24 @@
 /**
- * Reverses each series that a write lists newest first.
+ * Sorts each measurement that a write lists newest first.
  *
  * A window ends when a later point arrives, so the newest point would end it before the others are
- * in. A series in any other order stays as it is: its sender's clock may have been set back, and
- * then its last point is the most recent one.
+ * in. Any other order stays as it is: a sender's clock may have been set back, and then its last
+ * point is the most recent one.
  */
 
 import { compareTime } from "#lib/time.ts";
 import type { ParsedPoints } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
+import type { Series } from "#model/series.ts";
 import { leavesPresent, type TimeServices } from "../time/timeline.ts";
 
-/** Each series keeps its positions in the write, and points with one timestamp keep their order. */
+/** A measurement keeps its positions in the write. Points with one timestamp keep their order. */
 export function oldestFirst(parsed: ParsedPoints, services: TimeServices): ParsedPoints {
   const { points } = parsed;
   if (!hasStepBack(points)) return parsed;
   const pointAt = (index: number): Point => points[index] as Point;
   const order = [...points.keys()];
-  for (const positions of Map.groupBy(order, (index) => pointAt(index).series).values()) {
+  for (const positions of Map.groupBy(order, (index) => pointAt(index).series.name).values()) {
     if (!isNewestFirst(positions.map(pointAt), services)) continue;
     const sorted = positions.toSorted((a, b) => compare(pointAt(a), pointAt(b)));
     for (const [i, position] of positions.entries()) order[position] = sorted[i] as number;
@@ -44,11 +45,18 @@ function hasStepBack(points: readonly Point[]): boolean {
   return false;
 }
 
-/** A step from the future back to the present is the correction of a clock. */
+/** True if a series steps back, and none steps forward or returns from the future. */
 function isNewestFirst(points: readonly Point[], services: TimeServices): boolean {
-  const [first, last] = [points[0], points.at(-1)] as [Point, Point];
-  if (leavesPresent(last.timeMs, first.timeMs, services)) return false;
-  return points.every((point, i) => i === 0 || compare(points[i - 1] as Point, point) >= 0);
+  const previousOf = new Map<Series, Point>();
+  let stepsBack = false;
+  for (const point of points) {
+    const previous = previousOf.get(point.series) ?? point;
+    const difference = compare(previous, point);
+    if (difference < 0 || leavesPresent(point.timeMs, previous.timeMs, services)) return false;
+    stepsBack ||= difference > 0;
+    previousOf.set(point.series, point);
+  }
+  return stepsBack;
 }
 
 function compare(a: Point, b: Point): number {
