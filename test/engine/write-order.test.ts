@@ -129,6 +129,19 @@ describe("a write keeps the order of its lines", () => {
     expect(await valuesOf(times.map((s, i) => ["a", i, s]))).toEqual([...times.keys()]);
   });
 
+  test("if they are Kafka records, however those are cut into chunks", async () => {
+    const points = [0, -10, -20].map((s, i) => ["a", i, s]);
+    for (const chunks of [[points], [points.slice(0, 1), points.slice(1)]]) {
+      const server = new Server("stream|from().measurement('m')");
+      for (const chunk of chunks) {
+        const body = new TextEncoder().encode(linesOf(chunk));
+        const write = { db: "db", rp: "rp", precision: "ns", body, part: 1 };
+        await server.settle(server.site.engine.write(write));
+      }
+      expect(valuesIn(server)).toEqual([0, 1, 2]);
+    }
+  });
+
   test("among points with one timestamp, so that the last one overwrites the others", async () => {
     expect(
       await valuesOf([
