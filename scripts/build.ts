@@ -52,6 +52,8 @@ export async function build(options: BuildOptions = {}): Promise<BuildResult> {
       ...(runtime === undefined ? {} : { target: runtime.target, executablePath: runtime.path }),
       bytecodeOrder: existsSync(ORDER_PATH) ? ORDER_PATH : false,
       jitPolicy: JIT_POLICY,
+      // Leaves out the runtime's own command line, such as its package manager.
+      trim: true,
       autoloadDotenv: false,
       autoloadBunfig: false,
       autoloadTsconfig: false,
@@ -63,6 +65,7 @@ export async function build(options: BuildOptions = {}): Promise<BuildResult> {
   // The binary embeds its source maps.
   for (const map of new Bun.Glob("dist/*.map").scanSync()) rmSync(map);
   if (!result.success) throw new Error(result.logs.map(String).join("\n"));
+  for (const { level, message } of result.logs) console.warn(`${level}: ${message}`);
   if (options.outfile !== undefined) return { path: outfile, bytes: statSync(outfile).size };
   for (const link of ["dist/kapacitord", "dist/kapacitorctl"]) {
     if (existsSync(link)) rmSync(link);
