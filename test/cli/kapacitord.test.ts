@@ -6,8 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runKapacitord } from "#cli/kapacitord.ts";
 import {
-  environmentToRestartWith,
-  namesInheritedFile,
+  missingVariables,
   RUNTIME_ENVIRONMENT,
   removeRuntimeVariables,
   runsDaemon,
@@ -63,23 +62,13 @@ describe("runtime options", () => {
   const bare = { PATH: "/bin" };
   const [name = ""] = Object.keys(RUNTIME_ENVIRONMENT);
 
-  test.each([
-    [["-config", "/dev/fd/63"], {}, true],
-    [["-config=/proc/self/fd/3"], {}, true],
-    [[], { KAPACITOR_CONFIG_PATH: "/dev/fd/11" }, true],
-    [["-config", "/etc/k.conf", "-log-file", "/dev/fd/2"], { OTHER: "/dev/fd/3" }, false],
-  ])("%j with %j needs an inherited file: %p", (argv, env, expected) =>
-    expect(namesInheritedFile({ argv, env })).toBe(expected),
-  );
-
   test("a daemon that lacks them restarts once", () => {
-    const whole = environmentToRestartWith(bare);
-    expect(whole).toEqual({ ...bare, ...RUNTIME_ENVIRONMENT });
-    expect(environmentToRestartWith(whole ?? {})).toBeUndefined();
+    expect(Object.fromEntries(missingVariables(bare))).toEqual(RUNTIME_ENVIRONMENT);
+    expect(missingVariables({ ...bare, ...RUNTIME_ENVIRONMENT })).toEqual([]);
   });
 
   test("an operator's settings are kept", () => {
-    expect(environmentToRestartWith({ ...bare, [name]: "7" })?.[name]).toBe("7");
+    expect(Object.fromEntries(missingVariables({ ...bare, [name]: "7" }))).not.toHaveProperty(name);
   });
 
   test("child processes inherit only the limit of requests", () => {

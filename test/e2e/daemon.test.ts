@@ -147,6 +147,32 @@ describe("the daemon", () => {
     expect(await daemon.exited).toBe(0);
   });
 
+  test("keeps the lock and the log that a wrapper has opened for it", async () => {
+    const path = directory();
+    const member = await open(path);
+    await member.kill("SIGTERM");
+    const [lock, log] = [join(path, "lock"), join(path, "wrapper.log")];
+    const config = readFileSync(member.configPath, "utf8");
+    writeFileSync(member.configPath, config.replace('"STDERR"', '"/dev/fd/7"'));
+    const without = Object.keys(RUNTIME_ENVIRONMENT).flatMap((name) => ["-u", name]);
+    const wrapper = `exec 3>${lock} 7>>${log}; flock 3; exec "$@"`;
+    const command = ["env", ...without, BINARY, "kapacitord", "-config", member.configPath];
+    const daemon = Bun.spawn(["sh", "-c", wrapper, "sh", ...command], {
+      stdio: ["ignore", "ignore", "ignore"],
+    });
+    undo.push(() => daemon.kill("SIGKILL"));
+    await until(
+      "the log",
+      () => existsSync(log) && readFileSync(log, "utf8").includes("listening"),
+    );
+    expect(readFileSync(`/proc/${daemon.pid}/environ`, "utf8")).toContain("UV_THREADPOOL_SIZE=");
+    const isLocked = () => !Bun.spawnSync(["flock", "-n", lock, "true"]).success;
+    expect(isLocked()).toBe(true);
+    daemon.kill("SIGTERM");
+    await daemon.exited;
+    expect(isLocked()).toBe(false);
+  });
+
   test("notifies the service manager that it is ready, alive, and stopping", async () => {
     const path = directory();
     const member = await open(path);
