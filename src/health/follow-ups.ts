@@ -7,6 +7,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { FOLLOW_UP_INFIX, SUMMARY_ID } from "#alert/events/health-alerts.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import type { Clock } from "#lib/clock.ts";
 import { listOf, Text } from "#lib/decoder.ts";
 import { hash52 } from "#lib/hash.ts";
@@ -116,7 +117,7 @@ export class FollowUps {
       (hash) => !announced.has(hash) && (isSummary || hasBeen(hash, true, troubleAfterMs)),
     );
     const quietMs = Math.abs(nowMs - before.addedMs);
-    const waitMs = Math.min(FIRST_WAIT * 2 ** before.streak, WAIT_MAX) * troubleAfterMs;
+    const waitMs = backoffMs(before.streak, FIRST_WAIT * troubleAfterMs, WAIT_MAX * troubleAfterMs);
     const isDue = isSummary ? isSummaryDue : quietMs >= waitMs;
     if (added.length === 0 || !isDue) return { ...before, groups };
     // The key depends only on the subjects, so two aggregators raise the same alert.

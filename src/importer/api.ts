@@ -1,6 +1,7 @@
 /** Requests a provider's API, with GET only, or replays the responses of an earlier import. */
 
 import { boundedText, httpRequest, truncatedText } from "#clients/http.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { isRecord } from "#lib/is-record.ts";
@@ -112,8 +113,8 @@ function explanationOf(text: string): string {
 function pauseMs(response: Response | undefined, attempt: number): number {
   const asked = response?.headers.get("Retry-After") ?? response?.headers.get("RateLimit-Reset");
   const isLimited = response?.status === 429 || response?.status === 503;
-  const seconds = isLimited && Number(asked) > 0 ? Number(asked) : 2 ** (attempt - 1);
-  return Math.min(seconds * 1000, IMPORT_PAUSE_MAX_MS);
+  const ms = isLimited && Number(asked) > 0 ? Number(asked) * 1000 : backoffMs(attempt - 1, 1000);
+  return Math.min(ms, IMPORT_PAUSE_MAX_MS);
 }
 
 /**

@@ -6,6 +6,7 @@
  * member that is not down has it on disk. Members that are down catch up when they return.
  */
 
+import { backoffMs } from "#lib/backoff.ts";
 import { type Cancel, type Clock, sleep, within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -70,7 +71,7 @@ export class KeyChanges {
   /** Schedules whatever the members and the key state call for. Call it when either changes. */
   review(): void {
     if (this.#closed) return;
-    this.#scheduleCatchUp(KEY_RETRY_MS);
+    this.#scheduleCatchUp(0);
     const { keys, clock, swim } = this.#deps;
     if (this.#takeover?.state === keys.state) return;
     this.#takeover?.cancel();
@@ -220,7 +221,7 @@ export class KeyChanges {
   }
 
   /** A member that seems to be down may merely have another key, after a pause or a partition. */
-  #scheduleCatchUp(delayMs: number): void {
+  #scheduleCatchUp(retry: number): void {
     const silent = (): Entry[] =>
       this.#others().filter(
         (entry) =>
@@ -229,10 +230,11 @@ export class KeyChanges {
           !this.#deps.isForgotten(entry.id),
       );
     if (this.#closed || this.#cancelCatchUp !== undefined || silent().length === 0) return;
+    const delayMs = backoffMs(retry, KEY_RETRY_MS, KEY_CATCH_UP_MAX_MS);
     this.#cancelCatchUp = this.#deps.clock.after(delayMs, () => {
       this.#cancelCatchUp = undefined;
       void this.#exchangeWithSome(silent());
-      this.#scheduleCatchUp(Math.min(2 * delayMs, KEY_CATCH_UP_MAX_MS));
+      this.#scheduleCatchUp(retry + 1);
     });
   }
 

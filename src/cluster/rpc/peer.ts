@@ -7,6 +7,7 @@
  * becomes alive.
  */
 
+import { backoffMs } from "#lib/backoff.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Random } from "#lib/random.ts";
@@ -312,8 +313,8 @@ export class Peer {
   }
 
   #backoffMs(): number {
-    const doubled = REDIAL_START_MS * 2 ** Math.min(10, this.#dials - REFUSALS_FOR_PROOF);
-    return Math.min(REDIAL_MAX_MS, doubled) * (0.7 + 0.6 * this.#deps.random.float());
+    const pauseMs = backoffMs(this.#dials - REFUSALS_FOR_PROOF, REDIAL_START_MS, REDIAL_MAX_MS);
+    return pauseMs * (0.7 + 0.6 * this.#deps.random.float());
   }
 
   #redialIn(delayMs: number): void {

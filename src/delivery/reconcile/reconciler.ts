@@ -11,6 +11,7 @@ import { isReminder, originalOf, unwrapped } from "#alert/events/event-kinds.ts"
 import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CATCH_UP_MS } from "#alert/limits.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
 import type { Completion, SendEnd } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -331,7 +332,7 @@ export class Reconciler {
     }
     if (record.pending === "queued") record.defer(clock.now().ms);
     if (reason === "repeat") log.handler?.groups?.beginReminders(record);
-    const pauseMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** progress.idleRounds++);
+    const pauseMs = backoffMs(progress.idleRounds++, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
     progress.notBefore = clock.monoMs() + pauseMs;
     this.#later(record, pauseMs);
     // Key an escalation by the alert's start, because owners may differ on its newest event.

@@ -3,6 +3,7 @@
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { startOf } from "#alert/events/event.ts";
 import { isDailySummary } from "#alert/events/health-alerts.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import { groupDue } from "../decision/due.ts";
 import { type PagerAction, pagerAction } from "../decision/pager-incident.ts";
 import { UNDELIVERED_RETRY_MS } from "../limits.ts";
@@ -125,7 +126,7 @@ function isRetryDue(
   const { entry, handler } = record;
   const atMs = Math.min(startOf(state).ms, entry.sentMs);
   const { length } = context.failures.since({ ...state, topic: alert.topic, handler, atMs });
-  return nowMs - entry.sentMs >= UNDELIVERED_RETRY_MS * 2 ** (length - 1);
+  return nowMs - entry.sentMs >= backoffMs(length - 1, UNDELIVERED_RETRY_MS);
 }
 
 /** True if the receiver has reported that the group's last message did not arrive. */

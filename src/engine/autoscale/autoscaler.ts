@@ -10,6 +10,7 @@
  * changes.
  */
 
+import { backoffMs } from "#lib/backoff.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
@@ -58,7 +59,7 @@ interface ReplicaState {
   decreasedAt: number;
   /** End of the backoff after a failure, in monotonic ms. */
   retryAt: number;
-  backoffMs: number;
+  failures: number;
 }
 
 interface Change {
@@ -359,7 +360,7 @@ export class Autoscaler extends ForwardingNode {
 
   #recordChange(replicas: ReplicaState, { old, wanted }: Change, atMs: number): void {
     replicas.current = wanted;
-    replicas.backoffMs = 0;
+    replicas.failures = 0;
     if (wanted > old) {
       replicas.increasedAt = atMs;
       this.#increases.value++;
@@ -377,11 +378,8 @@ export class Autoscaler extends ForwardingNode {
    */
   #recordFailure(replicas: ReplicaState, error: unknown): void {
     replicas.current = undefined;
-    replicas.backoffMs = Math.min(
-      SCALE_RETRY_MAX_MS,
-      2 * replicas.backoffMs || SCALE_RETRY_FIRST_MS,
-    );
-    replicas.retryAt = this.#context.services.clock.monoMs() + replicas.backoffMs;
+    const pauseMs = backoffMs(replicas.failures++, SCALE_RETRY_FIRST_MS, SCALE_RETRY_MAX_MS);
+    replicas.retryAt = this.#context.services.clock.monoMs() + pauseMs;
     this.#context.error("failed to scale", error, { resource: nameOf(replicas.resource) });
     this.#context.setFailure(new Error(`failed to scale: ${errorMessage(error)}`));
   }
@@ -389,7 +387,7 @@ export class Autoscaler extends ForwardingNode {
 
 function newReplicaState(resource: ScaledResource): ReplicaState {
   const times = { increasedAt: LONG_AGO, decreasedAt: LONG_AGO, retryAt: LONG_AGO };
-  return { resource, current: undefined, knownUntil: LONG_AGO, ...times, backoffMs: 0 };
+  return { resource, current: undefined, knownUntil: LONG_AGO, ...times, failures: 0 };
 }
 
 const keyOf = ({ namespace, kind, name }: ScaledResource): string =>

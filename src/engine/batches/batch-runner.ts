@@ -9,6 +9,7 @@
  * and series received before a failure still count.
  */
 
+import { backoffMs } from "#lib/backoff.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { LogFields } from "#lib/log.ts";
@@ -220,11 +221,10 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
   }
 
   async #queryWithRetries(tick: Time): Promise<void> {
-    let waitMs = QUERY_RETRY_FIRST_MS;
-    for (let isFirst = true; await this.#query(tick, isFirst); isFirst = false) {
+    for (let retry = 0; await this.#query(tick, retry === 0); retry++) {
+      const waitMs = backoffMs(retry, QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS);
       if (this.#pending === undefined) await this.#pause(waitMs);
       if (this.#pending !== undefined || this.isStopped) return;
-      waitMs = Math.min(2 * waitMs, QUERY_RETRY_MAX_MS);
     }
   }
 

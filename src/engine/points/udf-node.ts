@@ -8,6 +8,7 @@
  * the last known UDF state and requests a new one.
  */
 
+import { backoffMs } from "#lib/backoff.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { PropertyCall, PropertySpec, TickValue } from "#tick/environment.ts";
@@ -104,7 +105,7 @@ class Udf extends BatchCollectingNode {
   readonly #ended = Promise.withResolvers<void>();
   #udf: OpenUdf | undefined;
   #state: Uint8Array = new Uint8Array();
-  #pauseMs = PAUSE_MS;
+  #restarts = 0;
   /** True if the UDF has accepted these options before. */
   #hasWorked = false;
   /** Since when the program has been ready, in monotonic ms. */
@@ -181,10 +182,9 @@ class Udf extends BatchCollectingNode {
   #failed(error: Error, why: "broken" | "refused", open: (delayMs: number) => void): void {
     if (why === "refused" && !this.#hasWorked) throw error;
     const nowMs = this.#context.services.clock.monoMs();
-    if (nowMs - this.#readyMs >= STABLE_MS) this.#pauseMs = PAUSE_MS;
+    if (nowMs - this.#readyMs >= STABLE_MS) this.#restarts = 0;
     this.#readyMs = Number.POSITIVE_INFINITY;
-    const delayMs = this.#pauseMs;
-    this.#pauseMs = Math.min(PAUSE_MAX_MS, 2 * delayMs);
+    const delayMs = backoffMs(this.#restarts++, PAUSE_MS, PAUSE_MAX_MS);
     this.#context.error("the UDF has failed and is started again", error, { "pause-ms": delayMs });
     this.#context.setFailure(error);
     open(delayMs);

@@ -4,6 +4,7 @@
  */
 
 import type { HandlerServices } from "#alert/handlers/handler.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import { sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { CLICKS_BACKOFF_MAX_MS, CLICKS_BACKOFF_MS } from "../limits.ts";
@@ -114,11 +115,12 @@ export class ClickListeners {
         failures = hasLasted ? 1 : failures + 1;
       }
       // The backoff includes the attempt, so a connection that has lasted is renewed at once.
-      const backoffMs = Math.min(
-        CLICKS_BACKOFF_MS * 2 ** Math.max(0, failures - 1),
+      const pauseMs = backoffMs(
+        Math.max(0, failures - 1),
+        CLICKS_BACKOFF_MS,
         CLICKS_BACKOFF_MAX_MS,
       );
-      const leftMs = Math.max(0, startMs + backoffMs - services.clock.monoMs());
+      const leftMs = Math.max(0, startMs + pauseMs - services.clock.monoMs());
       await sleep(services.clock, leftMs);
     }
   }

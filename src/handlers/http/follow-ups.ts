@@ -8,6 +8,7 @@
 
 import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { Outcome } from "#alert/handlers/outcome.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import { errorMessage } from "#lib/errors.ts";
 import {
   FOLLOW_UP_ATTEMPTS_MAX,
@@ -53,7 +54,7 @@ async function attempt(
   const isFinal =
     outcome.kind === "sent" || outcome.kind === "rejected" || outcome.kind === "failed";
   if (!isFinal && tries < FOLLOW_UP_ATTEMPTS_MAX) {
-    const pauseMs = outcome.afterMs ?? FOLLOW_UP_BACKOFF_MS * 2 ** (tries - 1);
+    const pauseMs = outcome.afterMs ?? backoffMs(tries - 1, FOLLOW_UP_BACKOFF_MS);
     clock.after(Math.min(pauseMs, FOLLOW_UP_BACKOFF_MAX_MS), () => {
       void attempt(services, send, tries + 1);
     });

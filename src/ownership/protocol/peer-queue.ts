@@ -8,6 +8,7 @@
 
 import type { OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import {
   BATCH_BYTES_MAX,
   BATCH_EVENTS_MAX,
@@ -38,7 +39,7 @@ export class PeerQueue {
   #events: PendingEvent[] = [];
   readonly #flights = new Map<number, Flight>();
   #retryAt = 0;
-  #retryMs = RESEND_MIN_MS;
+  #retries = 0;
   /** When messages were last sent. */
   #messagesSentAt = Number.NEGATIVE_INFINITY;
   #wakeAt: number | undefined;
@@ -106,7 +107,7 @@ export class PeerQueue {
   /** Retries immediately, because the peer has reconnected. */
   hurry(): void {
     this.#retryAt = 0;
-    this.#retryMs = RESEND_MIN_MS;
+    this.#retries = 0;
   }
 
   /** Stops delaying messages for batching. */
@@ -174,8 +175,7 @@ export class PeerQueue {
     this.#events = [...flight.events, ...this.#events];
     // Concurrent failures count as one.
     if (now < this.#retryAt) return "again";
-    this.#retryAt = now + this.#retryMs;
-    this.#retryMs = Math.min(RESEND_MAX_MS, this.#retryMs * 2);
+    this.#retryAt = now + backoffMs(this.#retries++, RESEND_MIN_MS, RESEND_MAX_MS);
     return "again";
   }
 

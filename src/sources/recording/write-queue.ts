@@ -4,6 +4,7 @@ import { PROM_WRITE_SERIES_MAX } from "#clients/prometheus/limits.ts";
 import { isConflict, rejectionOf } from "#clients/prometheus/prometheus.ts";
 import { encodeWriteRequest, type WrittenSample } from "#clients/prometheus/remote-write.ts";
 import { isRetryable } from "#engine/batches/query-report.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import { type Clock, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { RECORDING_BUFFER_MAX, RECORDING_RETRY_MAX_MS, RECORDING_SPLITS_MAX } from "../limits.ts";
@@ -97,13 +98,13 @@ export class WriteQueue {
   /** As the protocol requires, a 4xx status other than 429 is final. */
   async #sendWithRetries(body: Uint8Array<ArrayBuffer>): Promise<void> {
     const { clock, send, signal } = this.#deps;
-    for (let waitMs = RETRY_FIRST_MS; ; waitMs *= 2) {
+    for (let retry = 0; ; retry++) {
       try {
         return await send(body);
       } catch (error) {
         if (!isRetryable(error) || signal.aborted) throw error;
         this.#retriedError = errorMessage(error);
-        await sleep(clock, Math.min(waitMs, RECORDING_RETRY_MAX_MS), signal);
+        await sleep(clock, backoffMs(retry, RETRY_FIRST_MS, RECORDING_RETRY_MAX_MS), signal);
       }
     }
   }

@@ -10,6 +10,7 @@
  * acceptor sends its table, and the dialler replies with the entries that the acceptor lacks.
  */
 
+import { backoffMs } from "#lib/backoff.ts";
 import { shuffle } from "#lib/random.ts";
 import { CONCURRENT_SYNCS_MAX, SYNCS_WAITING_MAX } from "../../limits.ts";
 import { formatHostPort } from "../../messages/ip.ts";
@@ -160,9 +161,7 @@ export class PushPull {
     const core = this.#core;
     const goneFor = core.now - entry.changedAt;
     const { deadTimeMs } = core.options;
-    if (goneFor <= deadTimeMs) {
-      return Math.min(DIAL_MAX_MS, DIAL_FIRST_MS * 2 ** Math.min(dials, 10));
-    }
+    if (goneFor <= deadTimeMs) return backoffMs(dials, DIAL_FIRST_MS, DIAL_MAX_MS);
     core.count("dials-seldom");
     // Log only on the first dial after `dead-time` has passed.
     if (goneFor - DIAL_SELDOM_MS / 2 <= deadTimeMs) {

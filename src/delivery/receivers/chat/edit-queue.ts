@@ -4,6 +4,7 @@
  */
 
 import type { Outcome } from "#alert/handlers/outcome.ts";
+import { backoffMs } from "#lib/backoff.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { EDIT_BACKOFF_MAX_MS, EDIT_BACKOFF_MS } from "../../limits.ts";
@@ -82,7 +83,8 @@ export class EditQueue<Message> {
   #ended(account: Account<Message>, outcome: Outcome): void {
     account.isSending = false;
     if (outcome.kind === "slower" || outcome.kind === "retry") {
-      const pauseMs = outcome.afterMs ?? EDIT_BACKOFF_MS * 2 ** account.failures++;
+      const pauseMs =
+        outcome.afterMs ?? backoffMs(account.failures++, EDIT_BACKOFF_MS, EDIT_BACKOFF_MAX_MS);
       account.pausedUntil = this.#deps.clock.monoMs() + Math.min(pauseMs, EDIT_BACKOFF_MAX_MS);
     } else account.failures = 0;
     this.#run(account);

@@ -7,6 +7,7 @@
  * accepted suspect releases two more.
  */
 
+import { backoffMs } from "#lib/backoff.ts";
 import type { Clock } from "#lib/clock.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, SUSPECT_TRIES } from "../../limits.ts";
 import type { Retry } from "../../log/record.ts";
@@ -73,7 +74,7 @@ export class ReceiverBackoff {
 
   /** True if the event is waiting for its own backoff. */
   isBackingOff({ failedAt, tries }: Retry): boolean {
-    const pauseMs = tries < 2 ? 0 : Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (tries - 1));
+    const pauseMs = tries < 2 ? 0 : backoffMs(tries - 1, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
     return this.#clock.monoMs() < failedAt + pauseMs;
   }
 
