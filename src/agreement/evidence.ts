@@ -5,7 +5,7 @@ import type { Proposal } from "#engine/replication/ports.ts";
 import { seriesIdOf, type Tally } from "#engine/replication/series-tallies.ts";
 import type { Task } from "#engine/runtime/task.ts";
 import type { Coverage, Mark } from "./calls/check-tasks.ts";
-import { GAP_MARGIN_MS, MARKS_MAX } from "./limits.ts";
+import { COMPARED_SERIES_MAX, GAP_MARGIN_MS } from "./limits.ts";
 import type { Replica } from "./replica.ts";
 
 /** Returns the series of the point that is being evaluated, or else another one of its write. */
@@ -30,14 +30,14 @@ export function pointsBehind(
   const own = typeof found === "string" ? undefined : found;
   if (cause !== undefined && !hasMemory) return [own ?? log.lastOf(cause)];
   const group = log.tallies.ofGroup(tagNames, event.tags);
-  const tallies = group.slice(-MARKS_MAX).sort((a, b) => b.position - a.position);
+  const tallies = group.slice(-COMPARED_SERIES_MAX).sort((a, b) => b.position - a.position);
   // Nodes may have changed the tags, or the limit may have cut off the series.
   if (cause !== undefined && cause.arrivedMs !== tallies[0]?.arrivedMs) tallies.unshift(cause);
   const releasing = cause && releasingSeries(task, log, cause);
   if (releasing !== undefined && !group.includes(releasing)) tallies.splice(1, 0, releasing);
   const sinceMs = (tallies[0]?.arrivedMs ?? 0) - memoryMs;
   const points = tallies
-    .slice(0, MARKS_MAX)
+    .slice(0, COMPARED_SERIES_MAX)
     .flatMap((tally) => (tally.arrivedMs < sinceMs ? [] : log.lastOf(tally)));
   // The log gets a whole write before the task, so newer points can hide that this one is late.
   const isHidden = own?.isLate && own.arrivedMs === cause?.arrivedMs;

@@ -4,7 +4,12 @@ import type { MemberId } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { checkOf, type HeldEvent, recordResponse } from "./held-event.ts";
 import type { HeldQueue } from "./held-queue.ts";
-import { CHECKS_PER_CALL_MAX, MARKS_PER_CALL_MAX, RECHECK_MIN_MS, RECHECK_MS } from "./limits.ts";
+import {
+  CHECKS_PER_CALL_MAX,
+  COMPARED_SERIES_PER_CALL_MAX,
+  RECHECK_MIN_MS,
+  RECHECK_MS,
+} from "./limits.ts";
 import { isAboutAbsence } from "./moved-senders.ts";
 import type { Peers } from "./peers.ts";
 
@@ -63,7 +68,7 @@ export class HeldChecks {
     let marks = 0;
     return [...fresh, ...stale].slice(0, CHECKS_PER_CALL_MAX).filter(({ points }) => {
       marks += points.length;
-      return marks <= MARKS_PER_CALL_MAX;
+      return marks <= COMPARED_SERIES_PER_CALL_MAX;
     });
   }
 }

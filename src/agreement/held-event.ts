@@ -14,7 +14,7 @@ import { isBehind, type PeerReplica, type Replica } from "./replica.ts";
 import type { Claim, Witness } from "./verdict.ts";
 
 /** A member's last response about an event. */
-interface Response {
+interface PeerResponse {
   /** Absent if the member does not run the task. */
   readonly peer: PeerReplica | undefined;
   /** When to ask again. */
@@ -52,7 +52,7 @@ export interface HeldEvent {
   readonly hash: number;
   /** The time of the alert's previous held event. */
   readonly previousMs: number | undefined;
-  readonly responses: Map<MemberId, Response>;
+  readonly responses: Map<MemberId, PeerResponse>;
   /** When the wait for the other members began, in monotonic time and in `RunningTime`. */
   sinceMs: number;
   runningSinceMs: number;

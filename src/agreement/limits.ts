@@ -64,7 +64,7 @@ export const SILENT_AFTER_MS = 1_500;
 export const PAUSE_MIN_MS = 2_000;
 
 /** Clocks that differ by less than this, plus the measurement error, agree. */
-export const CLOCKS_AGREE_MS = 2_000;
+export const PEER_CLOCK_TOLERANCE_MS = 2_000;
 
 /** Gaps that end within this time of each other count as simultaneous. */
 export const GAP_MARGIN_MS = 1_000;
@@ -85,8 +85,8 @@ export const RECHECK_MS = 100;
 export const RECHECK_MIN_MS = 5;
 
 /** Maximum series of one group, and of one request, that members compare for their events. */
-export const MARKS_MAX = 1_000;
-export const MARKS_PER_CALL_MAX = 20_000;
+export const COMPARED_SERIES_MAX = 1_000;
+export const COMPARED_SERIES_PER_CALL_MAX = 20_000;
 
 /** A member remembers the outcomes of at least this many events. */
 export const OUTCOMES_MAX = 50_000;

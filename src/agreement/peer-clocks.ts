@@ -2,7 +2,7 @@
 
 import type { MemberId } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
-import { CLOCKS_AGREE_MS } from "./limits.ts";
+import { PEER_CLOCK_TOLERANCE_MS } from "./limits.ts";
 
 export class PeerClocks {
   readonly #clock: Clock;
@@ -20,7 +20,7 @@ export class PeerClocks {
     const errorMs = (this.#clock.monoMs() - sentMs) / 2;
     const [originMs, ownMs] = [wallMs - sentMs - errorMs, this.#originMs()];
     this.#readings.set(member, { originMs, errorMs });
-    if (Math.abs(originMs - ownMs) <= CLOCKS_AGREE_MS) this.#agreedOriginMs = ownMs;
+    if (Math.abs(originMs - ownMs) <= PEER_CLOCK_TOLERANCE_MS) this.#agreedOriginMs = ownMs;
   }
 
   forget(member: MemberId): void {
@@ -32,10 +32,12 @@ export class PeerClocks {
     const ownMs = this.#originMs();
     let lead = 1;
     for (const { originMs, errorMs } of this.#readings.values()) {
-      lead += Math.abs(originMs - ownMs) <= CLOCKS_AGREE_MS + errorMs ? 1 : -1;
+      lead += Math.abs(originMs - ownMs) <= PEER_CLOCK_TOLERANCE_MS + errorMs ? 1 : -1;
     }
     if (lead !== 0) return lead < 0;
-    return Math.abs(ownMs - (this.#agreedOriginMs ?? Number.POSITIVE_INFINITY)) > CLOCKS_AGREE_MS;
+    return (
+      Math.abs(ownMs - (this.#agreedOriginMs ?? Number.POSITIVE_INFINITY)) > PEER_CLOCK_TOLERANCE_MS
+    );
   }
 
   #originMs(): number {

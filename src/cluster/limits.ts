@@ -114,9 +114,9 @@ export const UNUSED_NAME_RETRY_MS = 60_000;
 /** A member repeats its error in the log this often. */
 export const NAME_LOG_MS = 60_000;
 
-/** A member follows the others if its clock differs by more than this, and theirs by at most `CLOCKS_AGREE_MS`. */
+/** A member follows the others if its clock differs by more than this, and theirs by at most `MAJORITY_CLOCK_SPREAD_MS`. */
 export const CLOCK_WRONG_MS = 10_000;
-export const CLOCKS_AGREE_MS = 5_000;
+export const MAJORITY_CLOCK_SPREAD_MS = 5_000;
 /** After a start, a suspension or a clock step, a member sends nothing while it waits for the clocks of the others. */
 export const CLOCK_WAIT_MS = 5_000;
 /** A starting member spends this much of that wait before it opens anything. */

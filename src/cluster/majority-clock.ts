@@ -13,7 +13,12 @@ import type { Cancel, Clock, ClockCheck, ClockCorrection } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
 import { CLOCKS_EQUAL_MS, type ClockReading } from "./clock-difference.ts";
-import { CLOCK_AHEAD_MAX_MS, CLOCK_WAIT_MS, CLOCK_WRONG_MS, CLOCKS_AGREE_MS } from "./limits.ts";
+import {
+  CLOCK_AHEAD_MAX_MS,
+  CLOCK_WAIT_MS,
+  CLOCK_WRONG_MS,
+  MAJORITY_CLOCK_SPREAD_MS,
+} from "./limits.ts";
 import type { ClusterView, MemberId, Rpc } from "./ports.ts";
 
 export interface ClockPeers {
@@ -96,7 +101,7 @@ export class MajorityClock implements Clock, ClockCheck {
   /** A clock that was wrong at its last reading may have been set since, so it must be read again. */
   #dropOldWrongClocks(ownEpochMs: number, nowMs: number): void {
     for (const [member, { ms, readMs }] of this.#epochs) {
-      if (!isWrong(ms - ownEpochMs) || nowMs - readMs <= CLOCKS_AGREE_MS) continue;
+      if (!isWrong(ms - ownEpochMs) || nowMs - readMs <= MAJORITY_CLOCK_SPREAD_MS) continue;
       this.#epochs.delete(member);
       this.#reread();
     }
@@ -213,7 +218,7 @@ export class MajorityClock implements Clock, ClockCheck {
     const needed = this.#majority;
     const sorted = offsets.toSorted((a, b) => a - b);
     const first = sorted.findIndex(
-      (ms, i) => (sorted[i + needed - 1] ?? Infinity) - ms <= CLOCKS_AGREE_MS,
+      (ms, i) => (sorted[i + needed - 1] ?? Infinity) - ms <= MAJORITY_CLOCK_SPREAD_MS,
     );
     return first < 0 ? undefined : sorted[first + (needed >> 1)];
   }

@@ -18,7 +18,7 @@ export interface Candidate extends AlertName {
   readonly ack?: Acknowledgement | undefined;
 }
 
-export interface Response<T extends Candidate> {
+export interface AlertResponse<T extends Candidate> {
   /** The person's ID or name, if the way in has established who responds. */
   readonly person?: string | undefined;
   /** An alert that has begun later or has become worse is not covered. */
@@ -46,7 +46,7 @@ export interface Selection<T> {
 
 export async function selectAlerts<T extends Candidate>(
   alerts: readonly T[],
-  response: Response<T>,
+  response: AlertResponse<T>,
   services: Uses,
 ): Promise<Selection<T>> {
   const { page, person, shown: { level = CRITICAL, untilMs = Infinity } = {} } = response;
@@ -81,7 +81,7 @@ export async function selectAlerts<T extends Candidate>(
 /** Rejects with `StorageError`. */
 export async function respond<T extends Candidate>(
   alerts: readonly T[],
-  response: Response<T>,
+  response: AlertResponse<T>,
   services: Uses,
 ): Promise<Selection<T> & { readonly edits: readonly AckEdit[] }> {
   const selection = await selectAlerts(alerts, response, services);

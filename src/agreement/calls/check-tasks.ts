@@ -4,7 +4,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { LevelSchema, Tags } from "#alert/schemas.ts";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { Count, listOf, nullable, oneOf, Text } from "#lib/decoder.ts";
-import { CHECKS_PER_CALL_MAX, MARKS_MAX } from "../limits.ts";
+import { CHECKS_PER_CALL_MAX, COMPARED_SERIES_MAX } from "../limits.ts";
 
 /** A gap, as the time since its start and its end. */
 export const GapAges = Type.Object({ fromMs: Type.Number(), toMs: Type.Number() });
@@ -53,7 +53,9 @@ const Check = Type.Object({
   task: Text,
   alert: Type.Optional(Type.Object({ topic: Text, id: Text, name: Text, tags: Tags })),
   point: Type.Optional(Type.Object({ series: Type.Number(), time: Type.Number() })),
-  event: Type.Optional(Type.Object({ hash: Type.Number(), marks: listOf(Mark, MARKS_MAX) })),
+  event: Type.Optional(
+    Type.Object({ hash: Type.Number(), marks: listOf(Mark, COMPARED_SERIES_MAX) }),
+  ),
 });
 export type Check = Static<typeof Check>;
 

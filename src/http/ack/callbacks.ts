@@ -16,7 +16,7 @@ import {
   loadAckView,
   loadOwnAlerts,
 } from "#incidents/links/ack-view.ts";
-import { type Response, refusalAmong, respond, selectAlerts } from "#incidents/respond.ts";
+import { type AlertResponse, refusalAmong, respond, selectAlerts } from "#incidents/respond.ts";
 import { isTestEvent } from "#oncall/notifications/shift-notification-event.ts";
 import { CALL_FORM_BYTES_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
@@ -102,7 +102,7 @@ export function callResponse(
   claim: AckClaim,
   callback: string,
   heard?: Heard,
-): Response<FiringAlert> {
+): AlertResponse<FiringAlert> {
   const draft = draftOf(claim, callId(callback));
   return {
     person: claim.person,
