@@ -1,5 +1,5 @@
 /**
- * Every service sends what release 1.10.0 sent from the same place, and keeps its keys, properties and
+ * Every service sends what release 2.0.0 sent from the same place, and keeps its keys, properties and
  * service test. `released-requests.txt` was written by this file with `RECORD=1`, on that release's
  * source. Do not record it again: list an intended change in `CORRECTIONS`.
  */
@@ -17,10 +17,7 @@ import { until } from "../support/until.ts";
 import { alertOn, INTEGRATIONS, Places, SERVICES, STAGES } from "./service-places.ts";
 
 /** Each has the names of the lines that it applies to, and rewrites the recorded value. It also gets the current one. */
-const CORRECTIONS = [
-  // The default is empty, so that routes can tell whether it was chosen. The API still shows `notes`.
-  [/^section opsgenie2 recovery_action/, (text) => text.replaceAll('"notes"', '""')],
-];
+const CORRECTIONS = [];
 
 const FILE = `${import.meta.dir}/released-requests.txt`;
 const isRecording = process.env["RECORD"] === "1";

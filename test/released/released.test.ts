@@ -9,10 +9,7 @@ import { LAST_RELEASE } from "./releases.ts";
 import { surface } from "./surface.ts";
 
 /** Lines of `surface.txt` that no page of that release's manual shows, and that are gone. */
-const REMOVED: readonly RegExp[] = [
-  /^command silence -(author|starts|ends) /,
-  /^command oncall -past /,
-];
+const REMOVED: readonly RegExp[] = [];
 
 test("every route, flag, key, option and property of the last release still exists", () => {
   const now = new Set(surface());

@@ -21,6 +21,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   "1.8.0": "3be574f",
   "1.9.0": "cd666da",
   "1.10.0": "77f2798",
+  "2.0.0": "6798f69",
 };
 
 export const RELEASED = Object.keys(COMMITS);

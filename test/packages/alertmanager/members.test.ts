@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { netLabProblem } from "#scripts/lab/net-lab.ts";
-import { binaryOf } from "#test/released/releases.ts";
+import { binaryOf, LAST_RELEASE } from "#test/released/releases.ts";
 import { until } from "#test/support/until.ts";
 import { CHART, OPERATOR } from "./deployments.ts";
 import { StatefulSet } from "./stateful-set.ts";
@@ -67,9 +67,9 @@ slow(
 );
 
 slow(
-  "a pod joins members of 1.10.0, a pod of 1.10.0 joins it, and the upgrade leaves no failed member",
+  "pods of the last release and current ones join each other, and the upgrade leaves no failed member",
   async () => {
-    const released = await binaryOf("1.10.0");
+    const released = await binaryOf(LAST_RELEASE);
     await using set = await StatefulSet.open(OPERATOR);
     await set.start(0, released);
     await set.silence(0, "Old");
@@ -81,7 +81,10 @@ slow(
     await set.scale(3);
     await set.settled(["New", "Old"]);
     const rolledBack = await set.start(2, released);
-    await until("1.10.0 has joined", async () => (await set.silencesOf(rolledBack)).length === 2);
+    await until(
+      "the last release has joined",
+      async () => (await set.silencesOf(rolledBack)).length === 2,
+    );
   },
 );
 

@@ -2,7 +2,4 @@
  * Results of the last release that the current build changes on purpose. Each has a key of
  * `meaning.json`, the correct result, and a comment that says why.
  */
-export const CORRECTIONS: Readonly<Record<string, unknown>> = {
-  // An apply that skips the routes of another cluster fails.
-  "export to other servers: apply the copy to production": 3,
-};
+export const CORRECTIONS: Readonly<Record<string, unknown>> = {};
