@@ -139,7 +139,6 @@ export type AppliedVersion = Static<typeof AppliedVersion>;
 export const AppliedVersions = named("AppliedVersions", {
   cluster: string("The ID of the cluster."),
   member: string("The ID of this member."),
-  merge: boolean("Always true. Older clients read it."),
   existing: list(
     string(),
     "The definitions that exist on the server, regardless of their team. Each is written as `KIND KEY`.",

@@ -1,7 +1,4 @@
-/**
- * Advertises a member's zone as a pseudo-role. The role is sent even for an empty zone, because a
- * 1.10.0 member ignores all zones and hosts while one member lacks it.
- */
+/** Advertises a member's zone as a pseudo-role. The role is sent even for an empty zone. */
 
 import type { MemberView } from "./ports.ts";
 

@@ -1,5 +1,5 @@
 /**
- * The previous release could list health alerts without sending them. Sending each of them at the
+ * Releases before 2.0.0 could list health alerts without sending them. Sending each of them at the
  * upgrade would page for old conditions, so they stay listed, and one alert names them all.
  */
 

@@ -275,10 +275,7 @@ export class ClusterTopics implements TopicReads {
       return duties === undefined ? nothing : { ...nothing, known: true, duties };
     }
     if (request.what === "stories") {
-      const timelines = this.#deps.timelines?.(
-        topic,
-        request.id === undefined ? request.ids : [request.id],
-      );
+      const timelines = this.#deps.timelines?.(topic, request.ids);
       return timelines === undefined ? nothing : { ...nothing, known: true, stories: timelines };
     }
     if (request.what === "statuses") {

@@ -1,4 +1,4 @@
-/** Files of the previous release still start, whatever switches they set. */
+/** Files of earlier releases still start, whatever switches they set. */
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Health alerts that the previous release has listed without sending them. */
+/** Health alerts that a release before 2.0.0 has listed without sending them. */
 
 import { expect, test } from "bun:test";
 import { CRITICAL, INFO, OK, WARNING } from "#alert/level.ts";

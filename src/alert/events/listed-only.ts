@@ -1,4 +1,4 @@
-/** Health alerts that the previous release has raised without sending them. See `health/listed-alerts.ts`. */
+/** Health alerts that a release before 2.0.0 has raised without sending them. See `health/listed-alerts.ts`. */
 
 import type { EventMatch, MatchVerdict } from "../options/match.ts";
 import type { AlertEvent } from "./event.ts";

@@ -222,7 +222,6 @@ export async function appliedVersions(
   return {
     cluster,
     member,
-    merge: true,
     existing: [...current.keys()],
     applied: records
       .of(appliedRecords)

@@ -18,8 +18,8 @@ const Edit = Type.Object({ user: Text, atMs: Type.Number(), added: Hashes, remov
 const readEdits = decoder(Type.Object({ definition: Text, edits: Type.Array(Edit) }));
 
 /**
- * A record keeps its version, so all members arrive at the same row. The old rows stay, because a
- * member of the previous release would send them again.
+ * A record keeps its version, so all members arrive at the same row. The old rows stay, because
+ * the members that have already run this step would send them again.
  */
 export const moveHashesToHistory: UpgradeStep = {
   version: 7,

@@ -28,7 +28,7 @@ interface HostPort {
 }
 
 /**
- * Mutual TLS needs a separate port for RPC, this far above the cluster port. A 1.10.0 member
+ * Mutual TLS needs a separate port for RPC, this far above the cluster port. A 2.0.0 member
  * advertises that port too.
  */
 const RPC_PORT_OFFSET = 100;

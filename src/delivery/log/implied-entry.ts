@@ -13,7 +13,7 @@ interface Known {
 }
 
 /**
- * A completion without an entry means that the event was sent as it was raised. A 1.10.0 member
+ * A completion without an entry means that the event was sent as it was raised. A 2.0.0 member
  * sends this short form too.
  */
 export function impliedEntry(

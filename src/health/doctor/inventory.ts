@@ -43,9 +43,9 @@ export const Inventory = Type.Object({
   sections: mapOf(Text),
   /**
    * Short checksums of secrets, by `SECTION/ELEMENT` and the checksum of the settings that decide
-   * which account they belong to. A 1.10.0 member sends none.
+   * which account they belong to.
    */
-  secrets: Type.Optional(mapOf(Text)),
+  secrets: mapOf(Text),
   /** Changed settings that take effect only after a restart. */
   waiting: Names,
   /**

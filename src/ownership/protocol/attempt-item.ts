@@ -1,4 +1,4 @@
-/** The item `attempt` of a log entry, which a 1.10.0 member sends and reads. */
+/** The item `attempt` of a log entry, which a 2.0.0 member sends and reads. */
 
 import type { Static } from "@sinclair/typebox";
 import { Count, tuple } from "#lib/decoder.ts";

@@ -45,7 +45,7 @@ function encodeRaised({ raisedAt, raisedBy }: EventState) {
 }
 
 /**
- * Encodes the optional properties of states as parallel arrays. A 1.10.0 member sends and reads
+ * Encodes the optional properties of states as parallel arrays. A 2.0.0 member sends and reads
  * them there, outside the state tuples.
  */
 export function encodeExtras(states: readonly EventState[]): Wire<TObject<typeof EXTRAS>> {
