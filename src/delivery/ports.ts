@@ -44,7 +44,6 @@ export interface Reach {
   obstacles(event: RaisedEvent): readonly Obstacle[];
   /** Who gets the alert through its topic. A receiver is identified by its `receiverHash`. */
   receivers(event: RaisedEvent): {
-    readonly hasHandlers: boolean;
     readonly notified: readonly string[];
     readonly muted: readonly string[];
     /** Names the handler and the delay of each path that is not muted. */

@@ -3,8 +3,8 @@
  *
  * While a source fails, its health alert is copied to the topics of the held `deadman` nodes, once for
  * each receiver. A copy has the time of the health alert, so the copies of several members are one
- * event. The hold is refused if no health alert comes, or if the copy may not take every path that
- * the alert of a group would take.
+ * event. The hold is refused if no health alert comes, if the copy has no receiver, or if it may not
+ * take every path that the alert of a group would take.
  */
 
 import { type EventState, eventOf, type RaisedEvent } from "#alert/events/event.ts";
@@ -65,7 +65,7 @@ export class HeldDeadmen {
     const unannounced = new Map<EventState, Deadman[]>();
     for (const deadman of held()) {
       const { hold } = deadman;
-      if (hold === undefined) continue;
+      if (hold === undefined || deadman.feedsNodes) continue;
       const cause = this.#causeOf(deadman, hold);
       if (cause === undefined) {
         this.#announced.delete(hold);
@@ -123,28 +123,31 @@ export class HeldDeadmen {
     );
     // All members choose the same topics.
     for (const deadman of deadmen.toSorted((a, b) => (a.task.id < b.task.id ? -1 : 1))) {
-      let [hasHandlers, hasMatch] = [false, false];
+      let hasMatch = false;
+      let polled: RaisedEvent | undefined;
       const paths = new Set<string>();
       for (const topic of deadman.topics) {
         const copy = copyOf(cause, deadman.task, topic);
         const found = reach.receivers(copy);
-        hasHandlers ||= found.hasHandlers;
         hasMatch ||= found.hasMatch;
         for (const path of found.openPaths) paths.add(path);
         const wanted = [...found.notified, ...found.muted];
         const skipped = wanted.filter((receiver) => notified.has(receiver));
-        if (skipped.length === wanted.length || this.#copies.has(keyOf(copy.topic, copy))) continue;
+        if (this.#copies.has(keyOf(copy.topic, copy))) continue;
+        // A topic that notifies nobody may be polled by a program.
+        if (wanted.length === 0 && copy.topic === deadman.scriptTopic) polled = copy;
+        if (skipped.length === wanted.length) continue;
         const tags = {
           ...copy.tags,
           ...(skipped.length > 0 && { [NOTIFIED_TAG]: skipped.join() }),
         };
-        this.#copies.set(keyOf(copy.topic, copy), { ...copy, tags });
-        this.#publish({ ...copy, tags });
+        this.#fire({ ...copy, tags });
         for (const receiver of found.notified) notified.add(receiver);
       }
       if (deadman.hold === undefined) continue;
       // A `match` can test what only the real alerts have, such as their duration.
-      deadman.hold.isRefused = hasMatch || (hasHandlers && paths.size === 0);
+      deadman.hold.isRefused = hasMatch || paths.size === 0;
+      if (polled !== undefined && !deadman.hold.isRefused) this.#fire(polled);
       this.#announced.set(deadman.hold, { cause, paths, unchecked: [...deadman.hold.groups] });
     }
   }
@@ -162,6 +165,11 @@ export class HeldDeadmen {
         return reach.receivers(own).openPaths.some((path) => !paths.has(path));
       }),
     );
+  }
+
+  #fire(copy: RaisedEvent): void {
+    this.#copies.set(keyOf(copy.topic, copy), copy);
+    this.#publish(copy);
   }
 
   #publish(event: RaisedEvent): void {

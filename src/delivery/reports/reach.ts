@@ -2,6 +2,7 @@
 
 import { eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/events/event.ts";
 import { describeSamples, sampleHealthEvents } from "#alert/events/health-alerts.ts";
+import { isHealthCopy } from "#alert/events/health-copies.ts";
 import type { Obstacle } from "#alert/handlers/recipient.ts";
 import type { Time } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
@@ -41,7 +42,6 @@ export function reachOf(context: FullContext): Reach {
       const hashes = (some: readonly Path[]) =>
         some.flatMap((path) => path.handler.receiverHashes(path.event));
       return {
-        hasHandlers: paths.length > 0 || context.routing.isRouted(event.topic),
         notified: hashes(notified),
         muted: hashes(muted),
         openPaths: notified.map(
@@ -172,6 +172,8 @@ function isInLog(
 }
 
 function isSummarized({ clock, routing, silences }: FullContext, event: RaisedEvent): boolean {
+  // The health alert stands for its copies, which need no receiver in a polled topic.
+  if (isHealthCopy(event.tags)) return false;
   const comments = silences.matching(event, clock.now()).map((id) => silences.get(id)?.comment);
   if (comments.some((comment = "") => NO_SUMMARY.test(comment))) return false;
   const routes = routing.isRouted(event.topic) ? routing.routesOf(event) : [];

@@ -1,6 +1,6 @@
 /** A working chain of source, rule, route and receiver, on members that monitor themselves. */
 
-import { defineHandler } from "#alert/handlers/handler.ts";
+import { defineHandler, type HandlerKind } from "#alert/handlers/handler.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { ApiError } from "#http/errors.ts";
@@ -76,6 +76,7 @@ export interface Setup {
   readonly hasHealthRoute: boolean;
   /** Further keys of `[alert]`. */
   readonly settings?: string;
+  readonly moreKinds?: readonly HandlerKind[];
 }
 
 /** The last that a receiver has accepted about an alert. */
@@ -114,6 +115,7 @@ export class Chain {
       log: logTo(() => {}),
       onStorageOperation() {},
       receivers: { kindFor: (member, clock) => this.#receiverKind(member, clock) },
+      moreKinds: setup.moreKinds ?? [],
       config: configOf(`defaults = "1.6"
 [alert]
   history-retention = "0s"

@@ -1,7 +1,11 @@
 /** Who hears of a database's outage while the `deadman` alerts of its rules are held. */
 
 import { afterEach, expect, test } from "bun:test";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
+import { CRITICAL } from "#alert/level.ts";
 import { INTEGRATION_KIND } from "#alertmanager/integration.ts";
+import { post } from "#handlers/kinds/post.ts";
 import { spec } from "#test/alert/support.ts";
 import { repeats } from "#test/support/tier.ts";
 import { Chain } from "./chain.ts";
@@ -14,9 +18,17 @@ afterEach(() => {
 const SCRIPT = `batch|querySQL('''SELECT host, max(v) AS value FROM cpu WHERE dc = 'eu' AND t >= $start GROUP BY host''')
   .period(1m).every(20s).tags('host')|deadman(0.0, 1m).stateChangesOnly()`;
 
-/** Health alerts go to the chat, and `route` takes the alerts of two rules. With `match`, two handlers do. */
-function duringOutage(members: number, route: string, match?: string): Chain {
-  const chain = new Chain({ kind: "posted", members, seed: 1, hasHealthRoute: true });
+/**
+ * Health alerts go to the chat, and `route` takes the alerts of two rules. With `match`, two handlers do.
+ * `ending` is appended to both scripts.
+ */
+function duringOutage(
+  members: number,
+  route: string,
+  match?: string,
+  { ending = "", ...more } = {},
+): Chain {
+  const chain = new Chain({ kind: "posted", members, seed: 1, hasHealthRoute: true, ...more });
   globalThis.fetch = (url, init) => chain.respond(url, init);
   chain.start();
   chain.route(route);
@@ -26,7 +38,7 @@ function duringOutage(members: number, route: string, match?: string): Chain {
     chain.call(({ tasks }) => tasks.handlers.create(handler));
   }
   const script =
-    match === undefined ? SCRIPT : SCRIPT.replace("stateChangesOnly()", "topic('ops')");
+    (match === undefined ? SCRIPT : SCRIPT.replace("stateChangesOnly()", "topic('ops')")) + ending;
   for (const id of ["one", "two"]) {
     const task = { id, script, templateId: "", vars: {}, status: "enabled", cluster: true };
     chain.call(({ tasks }) => tasks.tasks.create({ ...task, dbrps: [{ db: "db", rp: "rp" }] }));
@@ -102,4 +114,38 @@ test.each([
   expect(about(chain, "is dead").length > 0).toBe(fires);
   // The chat gets the health alert itself.
   expect(about(chain, "cannot be queried")).toHaveLength(fires ? 1 : 2);
+});
+
+const firingIn = (chain: Chain, topic: string) =>
+  chain.call(
+    async ({ alerts }) => alerts.topics.events(topic, CRITICAL)?.map(({ id }) => id) ?? [],
+  );
+const ofHost = expect.stringContaining("host=");
+
+test.each([
+  ["a later node", "|httpOut('dead')", ""],
+  ["a later node, beside a route to the pager", "|httpOut('dead')", 'route-topics = ["*"]'],
+  ["a topic without handlers or routes", "", 'route-topics = ["kapacitor"]'],
+])("a deadman fires if its alerts go to %s", (_, nodes, settings) => {
+  const ending = `.topic('polled')${nodes}`;
+  const chain = duringOutage(1, "receiver: pager", undefined, { ending, settings });
+  expect(firingIn(chain, "polled")).toContainEqual(ofHost);
+  expect(about(chain, "cannot be queried")).toEqual(["firing kapacitor-input"]);
+});
+
+test("a polled topic gets the health alert and its recovery while a deadman with a handler is held", () => {
+  const posted: string[] = [];
+  const send = async ({ event }) => {
+    posted.push(event.id);
+    return SENT;
+  };
+  const moreKinds = [defineHandler({ ...post, open: () => ({ send }) })];
+  const ending = ".topic('polled').post('http://hooks.test/own')";
+  const chain = duringOutage(1, "receiver: pager", undefined, { ending, moreKinds });
+  const ofSource = expect.stringMatching(/^input:/);
+  expect([posted, firingIn(chain, "polled")]).toEqual([[ofSource], [ofSource]]);
+  chain.fleet.server = "up";
+  chain.run(8);
+  expect([posted, firingIn(chain, "polled")]).toEqual([[ofSource, ofSource], []]);
+  expect(about(chain, "nobody")).toEqual([]);
 });
