@@ -234,3 +234,88 @@ describe("a health alert", () => {
     expect(sentTo(given)).toEqual(handlers);
   });
 });
+
+describe("an integration of alertmanager.yml", () => {
+  const url = HOOK;
+  const api_url = "https://api.example/";
+  const mail = { smarthost: "mail.example:25", from: "k@example.com" };
+  const teamA = [{ type: "team", name: "a" }];
+  // The global section, the integration's keys for its destination, and those for another one.
+  test.each<[string, string, object, object, object]>([
+    ["discord", "discord", { url }, { webhook_url: url }, { webhook_url: api_url }],
+    ["email", "smtp", smtp, { ...mail, to: "A <You@example.com>, b@example.com" }, { to: "b@c.d" }],
+    ["mattermost", "mattermost", { url }, { webhook_url: url }, { channel: "db" }],
+    ["msteams", "teams", { "channel-url": url }, { webhook_url: url }, { webhook_url: api_url }],
+    ["msteamsv2", "teams", { "channel-url": url }, { webhook_url: url }, { webhook_url: api_url }],
+    [
+      "opsgenie",
+      "opsgenie2",
+      { url: `${api_url}v2/alerts`, "api-key": "k", teams: ["a"] },
+      { api_url, api_key: "k", responders: teamA },
+      { responders: [] },
+    ],
+    [
+      "pagerduty",
+      "pagerduty",
+      { url: `${api_url}generic/2010-04-15/create_event.json`, "service-key": "k" },
+      { url: api_url, service_key: "k" },
+      { service_key: "other" },
+    ],
+    [
+      "pagerduty",
+      "pagerduty2",
+      { url, "routing-key": "k" },
+      { url, routing_key: "k" },
+      { routing_key: "other" },
+    ],
+    ["slack", "slack", { url }, { api_url: url }, { channel: "#db" }],
+    [
+      "slack",
+      "slack",
+      { token: "t", channel: "#ops" },
+      { app_token: "t", channel: "#ops" },
+      { channel: "#db" },
+    ],
+    [
+      "sns",
+      "sns",
+      { "access-key-id": "a", "topic-arn": "arn:aws:sns:eu-west-1:1:ops" },
+      { sigv4: { access_key: "a", secret_key: "s" }, topic_arn: "arn:aws:sns:eu-west-1:1:ops" },
+      { topic_arn: "arn:aws:sns:eu-west-1:1:db" },
+    ],
+    [
+      "telegram",
+      "telegram",
+      { url: `${api_url}bot`, token: "t", "chat-id": "7" },
+      { api_url, bot_token: "t", chat_id: 7 },
+      { message_thread_id: 2 },
+    ],
+    [
+      "victorops",
+      "victorops",
+      { url: `${api_url}alert`, "api-key": "k", "routing-key": "ops" },
+      { api_url: `${api_url}alert/`, api_key: "k", routing_key: "ops" },
+      { routing_key: "db" },
+    ],
+    [
+      "webex",
+      "webex",
+      { url, token: "t", "room-id": "r" },
+      { api_url: url, room_id: "r", http_config: { authorization: { credentials: "t" } } },
+      { room_id: "other" },
+    ],
+    ["webhook", "httppost", { endpoint: "all", url }, { url }, { url: api_url }],
+  ])(
+    "of type %s replaces a global %s only at the same address",
+    (type, name, keys, same, other) => {
+      const sections = { [name]: { enabled: true, global: true, ...keys } };
+      const toldBeside = (config) =>
+        told({
+          sections,
+          handlers: [{ kind: "alertmanager-receiver", options: { type, config } }],
+        });
+      expect(toldBeside(same)).toEqual([]);
+      expect(toldBeside({ ...same, ...other })).toHaveLength(1);
+    },
+  );
+});

@@ -142,7 +142,7 @@ test("while the sender is down, health is unknown, and its last notification is 
   expect(listOn(site).unreachable).toHaveLength(1);
 });
 
-test("the global Slack of many rules is listed once, and not at all if routes replace it", () => {
+test("the global Slack of many rules is listed once, also beside routes", () => {
   const others = (routeTopics) => {
     const site = open(1, routeTopics);
     for (const id of ["cpu", "disk", "mem"]) define(site, id, "");
@@ -153,7 +153,7 @@ test("the global Slack of many rules is listed once, and not at all if routes re
   };
   const own = ["Slack #web", "script", ["dns", "tls"]];
   expect(others([])).toEqual([["Slack", "configuration", []], own]);
-  expect(others(["*"])).toEqual([own]);
+  expect(others(["*"])).toEqual(others([]));
 });
 
 test("topics are in use with a topic handler, or with a script's topic that is not routed", () => {

@@ -142,6 +142,8 @@ export interface Handler {
    * kinds. If absent, no other handler has the same recipient.
    */
   receivers?(delivery: Delivery): readonly string[];
+  /** For an integration of `alertmanager.yml`: the `receivers` of a service at the same address. */
+  readonly serviceReceivers?: readonly string[];
   /** The topics to which this handler republishes events unchanged. */
   readonly passesTo?: readonly string[];
   /**

@@ -5,6 +5,7 @@ import type { Labels } from "#alert/events/group-notification.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { compileEventMatch, type EventMatch } from "#alert/options/match.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { type AlertmanagerConfig, routingTree } from "#alertmanager/config/config.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
@@ -129,7 +130,8 @@ export class Paging {
             visitor?.isFixed,
           )
         : [];
-    const replacesGlobals = routes.length > 0 && this.#services.routes.topics.isConfigured;
+    // See `Routing.replacesGlobals`.
+    const replacesGlobals = routes.length > 0 && (alert.task === "" || alert.task === HEALTH_TOPIC);
     const globals = replacesGlobals ? [] : (this.#services.globalKinds?.() ?? []);
     const named = (source: Destination["source"], name: string) => ({ key: name, name, source });
     const destinations = [

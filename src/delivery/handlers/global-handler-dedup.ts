@@ -1,16 +1,17 @@
 /**
- * A global handler skips an event that another handler sends to the same receiver.
+ * A global handler skips an event that another handler or a route sends to the same receiver.
  * That handler can be in the script, in its named topic, or in a topic that the event is
- * published to. With `route-topics`, it also skips the alerts of routed topics.
+ * published to. It also skips the posted alerts and health alerts that the routes cover.
  */
 
 import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
-import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
+import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { LEFT_TO_ROUTES } from "#alert/traces/trace-reasons.ts";
 import { factsOf } from "#domain/service-names.ts";
 import type { DeliveryContext } from "../context.ts";
+import { isForLevel } from "../escalation/planned-pages.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { hasHandlers } from "./untaken-alerts.ts";
 
@@ -87,16 +88,17 @@ export class GlobalHandlerDedup {
     return (event, previousLevel) => {
       // Checked for each event, so that events which the other handler's `match` rejects are sent.
       const handler = this.#context.registry.findToSend(own, id);
-      if (
-        !this.#isOpen(own, id, event) &&
-        this.#context.routing.replacesGlobals(event.shownIn ?? own, event.tags)
-      )
+      const isOpen = this.#isOpen(own, id, event);
+      if (!isOpen && this.#context.routing.replacesGlobals(own, event.tags))
         return { kind: "differs", why: LEFT_TO_ROUTES };
       const left = new Set(handler?.receivers({ event, previousLevel }));
       if (left.size === 0) return MATCHES_ALL(event, previousLevel);
       for (const other of others(event, previousLevel)) {
-        const { identity } = other;
-        for (const receiver of other.receivers({ event, previousLevel })) left.delete(receiver);
+        const { identity, routed, serviceReceivers } = other;
+        // A route has its own incident keys, so it cannot resolve what this handler has opened.
+        if (routed && isOpen) continue;
+        for (const receiver of [...other.receivers({ event, previousLevel }), ...serviceReceivers])
+          left.delete(receiver);
         if (left.size > 0) continue;
         const why = `the handler ${identity.id} of topic ${identity.topic} notifies the same receiver`;
         return { kind: "differs", why };
@@ -123,24 +125,40 @@ export class GlobalHandlerDedup {
     if (seen.has(event.topic)) return;
     seen.add(event.topic);
     for (const handler of this.#context.registry.of(event.topic)) {
-      if (isSkipped(handler.identity.id) || !this.#sends(handler, event, level)) continue;
+      if (handler.routed || isSkipped(handler.identity.id)) continue;
+      if (!this.#sends(handler, event, level)) continue;
       yield handler;
       for (const topic of handler.passesTo) {
         yield* this.#ofTopic({ ...event, topic, hops: event.hops + 1 }, level, seen);
       }
     }
+    yield* this.#ofRoutes(event, level);
   }
 
-  /**
-   * True if the handler sends the event immediately. A handler that waits for `after`, or for
-   * its person to be on call, does not count.
-   */
-  #sends(
-    { identity, match, escalation: steps }: ActiveHandler,
-    event: AlertEvent,
-    previousLevel: Level,
-  ): boolean {
-    if (match(event, previousLevel).kind !== "matches") return false;
+  /** The handlers that the routes send the event to now. */
+  *#ofRoutes(event: AlertEvent, previousLevel: Level): Iterable<ActiveHandler> {
+    const { registry, routing } = this.#context;
+    if (!routing.hasRoutes || !routing.isRouted(event.topic)) return;
+    const isFiring = event.level !== OK;
+    if (isFiring && routing.inhibitorOf(event.topic, event) !== undefined) return;
+    // Only `prometheus` has the integrations, and has each rota before its first alert.
+    for (const handler of registry.of(RULES_TOPIC)) {
+      const { routed } = handler;
+      if (!routed || !routing.routeOf(routed, event.topic, event)) continue;
+      const isMuted = isFiring
+        ? routing.mutingIntervals(routed, event).length > 0
+        : routed.groups?.sendsResolved === false;
+      if (!isMuted && this.#isImmediate(handler, event.level || previousLevel)) yield handler;
+    }
+  }
+
+  #sends(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+    if (handler.match(event, previousLevel).kind !== "matches") return false;
+    return this.#isImmediate(handler, event.level || previousLevel);
+  }
+
+  /** False if the handler waits for `after`, for its person to be on call, or for another level. */
+  #isImmediate({ identity, escalation: steps }: ActiveHandler, level: Level): boolean {
     if (steps?.onCall === undefined) return (steps?.afterMs() ?? 0) <= 0;
     const [first] = steps.onCall.chain
       .orderAt(this.#context.clock.now().ms)
@@ -148,7 +166,8 @@ export class GlobalHandlerDedup {
     const method = first?.lanes
       .flatMap(([step]) => step?.methods ?? [])
       .find(({ handler }) => handler === identity.id);
-    return method !== undefined && method.afterMs + steps.afterMs() <= 0;
+    if (method === undefined || !isForLevel(method, level)) return false;
+    return method.afterMs + steps.afterMs() <= 0;
   }
 }
 

@@ -435,6 +435,11 @@ export class ActiveHandler {
   }
 
   /** See `Handler`. */
+  get serviceReceivers(): readonly string[] {
+    return this.#running?.opened.serviceReceivers ?? [];
+  }
+
+  /** See `Handler`. */
   get passesTo(): readonly string[] {
     return this.#running?.opened.passesTo ?? [];
   }

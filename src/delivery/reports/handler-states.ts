@@ -27,10 +27,10 @@ export function handlerStatesOf(
 ): readonly HandlerState[] {
   const relayed = relayedAttempts(registry.all(), attempts);
   return registry.all().flatMap((handler, i) => {
-    const { topic, id, shownIn = topic } = handler.identity;
+    const { topic, id } = handler.identity;
     const { health = "unused", waiting = 0 } = reports[i] ?? {};
     const { reason } = handler;
-    const isReplaced = handler.checked?.isGlobal && routing.replacesGlobals(shownIn, {});
+    const isReplaced = handler.checked?.isGlobal && routing.replacesGlobals(topic, {});
     // A replaced handler still sends the recoveries of its earlier alerts, and may fail at that.
     if (topic === PEOPLE_TOPIC || (isReplaced && waiting === 0 && health !== "failing")) return [];
     const key = attemptsKey(topic, id);

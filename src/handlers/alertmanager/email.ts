@@ -56,7 +56,7 @@ export function email(config: Config): IntegrationSender {
 }
 
 /** Returns the bare addresses of a list such as `Ops <ops@example.com>, dev@example.com`. */
-function addressesIn(list: string): readonly string[] {
+export function addressesIn(list: string): readonly string[] {
   const { default: parse } =
     require("nodemailer/lib/addressparser") as typeof import("nodemailer/lib/addressparser");
   return [...new Set(parse(list, { flatten: true }).map(({ address, name }) => address || name))];

@@ -32,6 +32,7 @@ import { opsgenie, pagerduty, pushover, sns, victorops } from "./paging.ts";
 import { rocketchat } from "./rocketchat.ts";
 import { SecretFiles } from "./secret-files.ts";
 import type { IntegrationSender } from "./sender.ts";
+import { serviceReceiversOf } from "./service-receivers.ts";
 import { slack } from "./slack.ts";
 import { webhook } from "./webhook.ts";
 import { wechat } from "./wechat.ts";
@@ -72,6 +73,7 @@ export const CONFIG_SECRECY: Secrecy = new Map(
 
 interface Integration {
   readonly sender: IntegrationSender;
+  readonly serviceReceivers: readonly string[];
   readonly references: References;
   readonly templates: NotificationTemplates;
 }
@@ -82,18 +84,15 @@ function readIntegration({ type = "", config, templates = [] }: Options): Integr
     return configFromJson("type", type).fail(suggest(type, Object.keys(RECEIVER_TYPES)));
   const references: References = { templates: [], files: [] };
   const files = templates.map(({ name = "template", text = "" }) => ({ name, text }));
-  const sender = senderOf(type, config, references);
-  return { sender, references, templates: new NotificationTemplates(files) };
-}
-
-function senderOf(
-  type: keyof typeof SENDERS,
-  config: unknown,
-  references: References,
-): IntegrationSender {
   const { shape } = RECEIVER_TYPES[type];
   const map = configFromJson("config", config).map(keysOf(shape));
-  return SENDERS[type](readKeys(shape, map, references) as never);
+  const keys = readKeys(shape, map, references) as never;
+  return {
+    sender: SENDERS[type](keys),
+    serviceReceivers: serviceReceiversOf(type, keys),
+    references,
+    templates: new NotificationTemplates(files),
+  };
 }
 
 export const check = (options: Options): string | undefined =>
@@ -134,7 +133,8 @@ export function open(options: Options, services: HandlerServices): Handler {
     ...(style === "alertmanager" ? [ALERTMANAGER_SUBJECT] : []),
     ...(options.templates ?? []),
   ];
-  const { sender, references, templates } = readIntegration({ ...options, templates: files });
+  const integration = readIntegration({ ...options, templates: files });
+  const { sender, serviceReceivers, references, templates } = integration;
   const opened = sender.open(services);
   const account = sha256(JSON.stringify([sender.kind, sender.account]));
   const recipient = sha256(JSON.stringify([account, sender.destination]));
@@ -195,6 +195,7 @@ export function open(options: Options, services: HandlerServices): Handler {
     url: () =>
       sender.url?.(services) ?? /https?:\/\/[^"/]+/.exec(JSON.stringify(sender.account))?.[0] ?? "",
     receivers: () => [recipient],
+    serviceReceivers,
     send,
     close: () => opened.close?.(),
   };

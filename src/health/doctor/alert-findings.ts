@@ -31,6 +31,8 @@ export interface AlertFindingsDeps {
   /** Only notes, because an error in the past must not change the exit code. */
   rejectedAlerts?(): readonly Rejection[];
   levelNotes?(): readonly Problem[];
+  /** The kinds of the global receivers, if there are also routes. */
+  globalsBesideRoutes?(): readonly string[];
   /** The InfluxDBs that have dropped writes of subscriptions since their start. */
   droppedWrites?(): Promise<readonly DroppedWrites[]>;
   readonly clusterTasks?: RuleStatusSource;
@@ -51,6 +53,7 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
         ...listed,
         ...(deps.healthLosses?.() ?? []).map(lossFinding),
         ...(deps.levelNotes?.() ?? []),
+        ...globalReceiverFindings(deps.globalsBesideRoutes?.() ?? []),
         ...(deps.rejectedAlerts?.() ?? []).map(rejectionFinding),
         ...dropped.map(droppedFinding),
         ...splitHostFindings(report),
@@ -72,6 +75,17 @@ function droppedFinding({ name, writes }: DroppedWrites): Problem {
   const advice =
     "if the number grows, a subscriber is overloaded or unreachable; see the InfluxDB log, and write-buffer-size in its [subscriber] section";
   return { from: "all", to: "all", check: "source", problem, advice, past: true };
+}
+
+/** Only a note, because a global pager beside the routes to a chat can be intended. */
+function globalReceiverFindings(kinds: readonly string[]): readonly Problem[] {
+  return kinds.map((kind) => ({
+    from: "all",
+    to: "all",
+    check: "receiver",
+    problem: `the global receiver ${kind} gets the alerts of all rules, wherever the routes send them, and no posted alert that the routes cover`,
+    advice: `to let the routes decide, remove global = true from its section and set route-topics = ["*"]; to send it posted alerts, add a route to it`,
+  }));
 }
 
 function rejectionFinding({ atMs, reason, sender }: Rejection): Problem {

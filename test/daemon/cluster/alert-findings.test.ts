@@ -59,6 +59,22 @@ test("the doctor lists health alerts, except those it checks itself", async () =
   ]);
 });
 
+test("a global receiver beside routes is a note, and no problem", async () => {
+  const doctor = withAlertFindings(
+    { examine: async () => ({ members: [], problems: [] }) },
+    {
+      openAlerts: { all: async () => [] },
+      orphans: { learn: async () => {}, why: () => "" },
+      globalsBesideRoutes: () => ["pagerduty2"],
+    },
+  );
+  const { notes, problems } = await doctor.examine();
+  expect(problems).toEqual([]);
+  expect(notes.map(({ problem }) => problem)).toEqual([
+    expect.stringContaining("the global receiver pagerduty2 gets the alerts of all rules"),
+  ]);
+});
+
 test("hosts that write to several Kafka partitions are one note, and no problem", async () => {
   const members = [["db1", "web1"], ["db1"], undefined].map((splitHosts) => ({
     setup: { status: { splitHosts } },

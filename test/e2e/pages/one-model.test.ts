@@ -72,8 +72,8 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
       fetch: ({ url }) => new Response("ok", { status: url.endsWith("/refuses") ? 500 : 200 }),
     });
     const url = receiver.url.href;
-    const sections = `[alert]\nroute-topics = ["*"]\ntask-topics = true\nglobal-once = true
-[[slack]]\nenabled = true\ndefault = true\nglobal = true\nurl = "${url}"\n`;
+    const sections = `[alert]\nroute-topics = ["*"]
+[[slack]]\nenabled = true\ndefault = true\nurl = "${url}"\n`;
     [daemon, browser] = await Promise.all([startLone({ directory, sections }), openBrowser()]);
     const declare = (kind: string, body: object) => ({ kind, path: kind, body });
     const ways = [{ kind: "post", options: { url } }];
@@ -101,7 +101,7 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("#receivers lists each receiver once, and no global Slack that routes replace", async () => {
+  test("#receivers lists each receiver once", async () => {
     await using ui = await open("receivers");
     const row = (name: string) => ui.page.locator(".receiver-list li", { hasText: name });
     await row("tickets").getByText("failing").waitFor();

@@ -86,13 +86,12 @@ test.skipIf(Boolean(influxdMissing() ?? prometheusMissing() ?? browserMissing())
     await influxd.query("CREATE DATABASE metrics");
     const cluster: TestCluster = closing(
       await TestCluster.open({
-        alert: 'route-topics = ["*"]\nglobal-once = true\nredundancy = 2',
+        alert: 'route-topics = ["*"]\nredundancy = 2',
         cluster: "share-by-default = true",
         launch: () => ["env", `KAPACITOR_HTTP_PUBLIC_URL=${PUBLIC_URL}`],
         influxUrl: influxd.url,
         sections: `[ntfy]
   enabled = true
-  global = true
   url = "${outside.url}"
   topic = "everything"`,
       }),
