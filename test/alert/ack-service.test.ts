@@ -20,7 +20,7 @@ test("a second acknowledgement at a lower level still covers the higher one", as
     stateOf: async ({ topic, id }) => service.topics.event(topic, id),
     owners: () => [],
     timeoutMs() {},
-    taken() {},
+    deliver() {},
     held() {},
   });
   const alert = { topic: "t", id: "a" };

@@ -99,6 +99,7 @@ test("when an acknowledgement expires, the escalation begins again with the pers
   const now = clock.now();
   const ack = { topic: "t", id: "i", seen: now, level: CRITICAL, who: "anna", at: now };
   service.acks.put({ ...ack, isVerified: true, comment: "", until: inAnHour(clock) });
+  service.deliverAck(ack);
   await pass(61);
   expect(heard()).toEqual(["anna-0 3"]);
   await pass(13);
@@ -115,6 +116,7 @@ test("only the assignee is notified when a resolved alert fires again", async ()
   const now = clock.now();
   const ack = { topic: "t", id: "i", seen: now, level: CRITICAL, at: now, comment: "" };
   service.acks.put({ ...ack, who: "ben", isVerified: true });
+  service.deliverAck(ack);
   for (let i = 0; i < 2; i++) {
     await raise(OK);
     expect(heard()).toContain("ben-0 0");

@@ -42,6 +42,7 @@ import {
   textOf,
 } from "./ack-actions.ts";
 import {
+  type AckChange,
   type AckEnd,
   type Acknowledgement,
   type Acknowledgements,
@@ -143,10 +144,8 @@ export interface AckServiceDeps {
   timeoutMs(topic: string, state: EventState): number | undefined;
   /** See `stale-acks.ts`. */
   readonly onCallFor: OnCallFor;
-  /** Makes a handler send the alert once, even if several owners call this. */
-  ask(alert: AlertName, handler: string): void;
-  /** Forwards the acknowledgement, once, to incident services such as PagerDuty. */
-  taken(ack: Acknowledgement): void;
+  /** Tells delivery of each change, once `acks` has it. See `delivery/service/ack-steps.ts`. */
+  deliver(change: AckChange): void;
   /** Records a new acknowledgement or comment in the history. */
   held(ack: Acknowledgement): void;
 }
@@ -160,8 +159,11 @@ export class AckService implements AckDefinitions {
 
   constructor(deps: AckServiceDeps) {
     this.#deps = deps;
-    const { acks, table } = deps;
-    for (const ack of table.list()) acks.put(ack);
+    const { acks, deliver, table } = deps;
+    for (const ack of table.list()) {
+      acks.put(ack);
+      deliver({ topic: ack.topic, id: ack.id });
+    }
     table.onChange((changes) => this.#changed(changes));
     acks.onEnded((ack) => this.#ended(ack));
   }
@@ -415,19 +417,25 @@ export class AckService implements AckDefinitions {
   }
 
   #changed(changes: readonly SharedChange<Acknowledgement>[]): void {
-    const { acks, ask, held, taken } = this.#deps;
+    const { acks, deliver, held } = this.#deps;
     for (const { before, now } of changes) {
       if (now === undefined) {
-        if (before !== undefined) acks.remove(before.topic, before.id);
+        if (before === undefined) continue;
+        acks.remove(before.topic, before.id);
+        deliver({ topic: before.topic, id: before.id });
         continue;
       }
       acks.put(now);
+      const { asked, id, topic } = now;
       const isNew = now.at.ms !== before?.at.ms;
       const isActive = now.ended === undefined && asResponse(now) !== undefined;
-      if (isActive && isNew) taken(now);
+      deliver({
+        topic,
+        id,
+        acknowledged: isActive && isNew ? now : undefined,
+        reassignedTo: asked?.at.ms === before?.asked?.at.ms ? undefined : asked?.handler,
+      });
       if (isActive && (isNew || now.comment !== before?.comment)) held(now);
-      const { asked } = now;
-      if (asked !== undefined && asked.at.ms !== before?.asked?.at.ms) ask(now, asked.handler);
     }
   }
 
@@ -435,7 +443,8 @@ export class AckService implements AckDefinitions {
    * Replicates the end of an acknowledgement in the background. Every owner writes the same change.
    */
   #ended(ack: Acknowledgement): void {
-    const { log, table } = this.#deps;
+    const { deliver, log, table } = this.#deps;
+    deliver({ topic: ack.topic, id: ack.id });
     const known = table.get(idOf(ack));
     this.#recordLapses([ack]);
     if (known === undefined || known.at.ms !== ack.at.ms || known.ended !== undefined) return;

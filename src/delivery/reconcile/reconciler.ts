@@ -87,6 +87,11 @@ export class Reconciler {
     this.#schedule();
   }
 
+  /** Wakes, with the next tick, the records that wait for this alert's acknowledgement to end. */
+  wakeAfterAck(id: string): void {
+    this.#wakeUps.afterAck(id);
+  }
+
   /** Keeps the record's pending event until it can be sent. */
   defer(record: LogRecord): void {
     if (record.pending !== "no") {

@@ -42,9 +42,10 @@ export class WakeUps {
       tick: watch(() => this.#ticks),
     };
     this.#all = Object.values(this.#watches);
-    context.acks.onChange((_, id) => {
-      if (this.#acknowledged.has(id)) this.#changedAlerts.add(id);
-    });
+  }
+
+  afterAck(id: string): void {
+    if (this.#acknowledged.has(id)) this.#changedAlerts.add(id);
   }
 
   get isEmpty(): boolean {

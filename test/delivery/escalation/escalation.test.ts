@@ -56,6 +56,7 @@ function begin(
       comment: "",
       ...more,
     });
+    service.deliverAck({ topic: "t", id: "i" });
   };
   return { ...made, fake, raise, pass, told, take, kept };
 }

@@ -69,6 +69,7 @@ describe("on call", () => {
       comment: "",
       via: "night:anna",
     });
+    service.deliverAck({ topic: "t", id: "i" });
     await pass(60);
     await raise(OK);
     expect(heard()).toEqual(["anna-0 3", "anna-0 0"]);

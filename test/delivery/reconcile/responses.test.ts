@@ -9,7 +9,6 @@ function open() {
   const a = Object.assign(new PagedAlert(), { woken: [], steps: [] });
   for (const record of [a.anna, a.ben, a.hook, a.plain]) a.page(record, 0);
   a.plain.log.handler.forwardsAcks = true;
-  a.context.acks.onChange = (listener) => Object.assign(a, { onAckChange: listener });
   a.context.trace = {
     of: () => [-2, -1, 0].map((at) => eventAt(at)),
     step: (key, step) => a.steps.push({ ...key, ...step }),
@@ -27,10 +26,10 @@ function restart(a) {
 }
 
 test("acknowledging or unacknowledging an alert rechecks its pending pages", () => {
-  const { a } = open();
+  const { a, responses } = open();
   a.chris.log.records.clear();
   a.zoe.log.handler = undefined;
-  a.onAckChange("t", "a");
+  responses.recheck("t", "a");
   expect(a.woken).toEqual(["anna", "ben", "plain"]);
 });
 

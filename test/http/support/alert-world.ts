@@ -99,8 +99,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     handlers: (topic) => service.reports.handlerReports(topic).map(({ id }) => id),
     handlerOf: (...about) => service.handlers.onCall.handlerOf(...about),
     timeoutMs: (topic, state) => service.handlers.onCall.ackTimeoutMs(topic, state),
-    ask: ({ topic, id }, handler) => service.ask(topic, id, handler),
-    taken: (ack) => service.taken(ack),
+    deliver: (change) => service.deliverAck(change),
     held(ack) {
       const state = service.topics.shown.event(ack.topic, ack.id);
       if (state) recorder?.recordAck(ack, state);

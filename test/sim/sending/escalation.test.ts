@@ -142,9 +142,9 @@ test("a delayed handler gets neither a page nor a recovery for an alert that is 
     cluster.run(cluster.random.float() * (AFTER - MINUTE));
     const [taken = "a0"] = IDS;
     for (const member of cluster.members) {
-      const { acks } = cluster.program(member).alerts;
+      const { alerts } = cluster.program(member);
       const now = { ms: Math.round(member.wallOffsetMs + cluster.clock.now), ns: 0 };
-      acks.put({
+      alerts.acks.put({
         topic: "t",
         id: taken,
         seen: now,
@@ -154,6 +154,7 @@ test("a delayed handler gets neither a page nor a recovery for an alert that is 
         at: now,
         comment: "",
       });
+      alerts.deliverAck({ topic: "t", id: taken });
     }
     cluster.run(3 * REPEAT);
     raise(cluster, 0);

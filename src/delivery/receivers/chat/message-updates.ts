@@ -81,7 +81,7 @@ export class MessageUpdates {
   #isOpen = false;
 
   constructor(context: MessageUpdatesDeps) {
-    const { acks, buffer, clock, silences } = context;
+    const { buffer, clock, silences } = context;
     this.#context = context;
     const rows = [...buffer.stored(chatMessages)].sort(([, a], [, b]) => a.sinceMs - b.sinceMs);
     for (const [id, row] of rows) this.#messages.set(id, new ChatMessage(context, id, row));
@@ -91,11 +91,8 @@ export class MessageUpdates {
         this.#handlerOf(message)?.hasQueuedFor(() => message.delivery()) === true,
       edit: (message) => this.#edit(message),
     });
-    const changed = (): void => void (this.#messages.size > 0 && this.checkSoon());
-    silences.onChange(changed);
-    acks.onChange(() => {
-      this.#ackedAt = clock.monoMs();
-      changed();
+    silences.onChange(() => {
+      if (this.#messages.size > 0) this.checkSoon();
     });
   }
 
@@ -113,6 +110,11 @@ export class MessageUpdates {
 
   checkSoon(): void {
     this.#checkIn(MESSAGE_GATHER_MS);
+  }
+
+  checkAfterAck(): void {
+    this.#ackedAt = this.#context.clock.monoMs();
+    if (this.#messages.size > 0) this.checkSoon();
   }
 
   isGone(id: string): boolean {
