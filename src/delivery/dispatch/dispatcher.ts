@@ -6,6 +6,7 @@
  * sends the event that the turn was given for. In other cases, the record determines what is sent.
  */
 
+import type { SentPage } from "#alert/escalation/sent-page.ts";
 import type { OwnedEvent, SingleEvent } from "#alert/events/event.ts";
 import {
   asResend,
@@ -22,7 +23,7 @@ import { mergeMessageIds } from "#alert/message/message-ids.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/traces/trace-reasons.ts";
 import { addDuration, type Time } from "#lib/time.ts";
-import type { ReceiverRate, SendResult, Sent, SentPage } from "#ownership/contract.ts";
+import type { ReceiverRate, SendResult, Sent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed } from "../decision/due.ts";
 import { type Explanation, explain, explainEnd, stopped } from "../decision/explain.ts";

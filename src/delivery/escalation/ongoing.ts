@@ -9,9 +9,9 @@
  */
 
 import type { EscalationOrder } from "#alert/escalation/escalation-policy.ts";
+import type { FirstPage } from "#alert/escalation/sent-page.ts";
 import { hasNoRecoveries } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import type { FirstPage } from "#ownership/contract.ts";
 import { RECONCILE_TICK_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { NotificationGroup } from "../receivers/grouping/notification-group.ts";

@@ -7,7 +7,7 @@
 
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation/escalation-policy.ts";
 import type { Round } from "#alert/escalation/round.ts";
-import type { FirstPage, SentPage } from "#ownership/contract.ts";
+import type { FirstPage, SentPage } from "#alert/escalation/sent-page.ts";
 import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";

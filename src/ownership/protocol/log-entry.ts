@@ -1,7 +1,14 @@
 /** The wire and disk form of a notification log entry. */
 
-import { type Static, Type } from "@sinclair/typebox";
-import { encodeRound, FIRST_ROUND, type Round, RoundSchema } from "#alert/escalation/round.ts";
+import { Type } from "@sinclair/typebox";
+import { RoundSchema } from "#alert/escalation/round.ts";
+import {
+  AttemptItem,
+  decodePageItems,
+  encodePageItems,
+  encodeRoundItem,
+  PageItem,
+} from "#alert/escalation/sent-page.ts";
 import { BEFORE_ALL } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
@@ -9,8 +16,7 @@ import { Count, convert, decoder, listOf, nullable, Text, tuple } from "#lib/dec
 import type { Time } from "#lib/time.ts";
 import type { Wire } from "#lib/wire-type.ts";
 import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
-import type { LogEntry, SentPage } from "../contract.ts";
-import { Attempt, encodeAttempt, stageOf } from "./attempt-item.ts";
+import type { LogEntry } from "../contract.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;
@@ -31,49 +37,16 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
     atMs,
     receiver,
   ];
-  const round = page === undefined || page.round === FIRST_ROUND ? [] : [encodeRound(page.round)];
+  const round = encodeRoundItem(page);
   const hasMarks = sent.isNotice || sent.ackMs || round.length > 0;
   const marks = hasMarks ? [sent.isNotice ? 1 : 0, whole(sent.ackMs ?? 0), ...round] : undefined;
   // `follows` cannot be null on the wire, so `BEFORE_ALL` stands for none.
   if (messageId !== undefined || page !== undefined || marks) {
     items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
-    if (marks) items.push(...encodePage(page ?? NO_PAGE), ...marks);
-    else if (page !== undefined) items.push(...encodePage(page));
+    if (marks || page !== undefined) items.push(...encodePageItems(page), ...(marks ?? []));
   } else if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
   else if (groupLevel !== undefined) items.push(groupLevel);
   return items;
-}
-
-const NO_PAGE: SentPage = { round: FIRST_ROUND, firstMs: 0 };
-
-function encodePage({ firstMs, ongoing, round, stage }: SentPage): number[][] {
-  const page = [round.startMs, whole(firstMs)];
-  if (ongoing !== undefined) page.push(whole(ongoing.firstMs));
-  if (ongoing?.stage !== undefined) page.push(ongoing.stage);
-  return [encodeAttempt(stage, whole(firstMs)), page];
-}
-
-const Page = tuple(
-  {
-    roundMs: Count,
-    firstMs: Count,
-    ongoingMs: Type.Optional(Count),
-    ongoingStage: Type.Optional(Count),
-  },
-  ITEMS_MAX,
-);
-
-function decodePage(
-  attempt: Static<typeof Attempt> | undefined,
-  page: Static<typeof Page> | undefined,
-  stored: Round | undefined,
-): { readonly page?: SentPage } {
-  const { roundMs = 0, firstMs = attempt?.atMs, ongoingMs, ongoingStage } = page ?? {};
-  if (!firstMs) return {};
-  const ongoing = ongoingMs === undefined ? undefined : { firstMs: ongoingMs, stage: ongoingStage };
-  // 1.10.0 stores only the start.
-  const round = stored ?? (roundMs === 0 ? FIRST_ROUND : { ...FIRST_ROUND, startMs: roundMs });
-  return { page: { round, firstMs, stage: stageOf(attempt), ongoing } };
 }
 
 const whole = (ms: number): number => Math.max(0, Math.round(ms));
@@ -95,8 +68,8 @@ const WithSent = convert(
       groupLevel: Type.Optional(nullable(LevelSchema)),
       follows: Type.Optional(PositionSchema),
       messageId: Type.Optional(Text),
-      attempt: Type.Optional(Attempt),
-      page: Type.Optional(Page),
+      attempt: Type.Optional(AttemptItem),
+      page: Type.Optional(PageItem),
       isNotice: Type.Optional(Count),
       ackMs: Type.Optional(Count),
       round: Type.Optional(RoundSchema),
@@ -128,7 +101,7 @@ const WithSent = convert(
         ? {}
         : { follows: follows.time }),
       ...(messageId ? { messageId } : {}),
-      ...decodePage(attempt, page, round),
+      ...decodePageItems(attempt, page, round),
       ...(ackMs ? { ackMs } : {}),
       ...(isNotice ? { isNotice: true } : {}),
     },
