@@ -369,6 +369,21 @@ export interface HttpPoster {
   post(request: PostRequest, signal: AbortSignal): Promise<PostResponse>;
 }
 
+export interface SharedPost {
+  readonly url: string;
+  /** The node and the data. It is equal on all members that got the same points. */
+  readonly identity: string;
+  /** Makes the request, and returns true if the server has accepted it. Never rejects. */
+  send(): Promise<boolean>;
+}
+
+/** Coordinates the posts of the members that run a task. */
+export interface PostSharing {
+  isShared(task: string): boolean;
+  /** Calls `send`, unless another member sends the post successfully. Rejects only on abort. */
+  postOnce(post: SharedPost, signal: AbortSignal): Promise<"here" | "elsewhere">;
+}
+
 /** A value in a sideload file. It is not necessarily a scalar. */
 export type SideloadValue = unknown;
 

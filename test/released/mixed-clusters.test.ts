@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { LoadFeed, outcomeOf } from "#scripts/benches/load-feed.ts";
-import { TestCluster } from "#scripts/lab/cluster-lab.ts";
+import { getJson, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { BINARY, type Member } from "#scripts/lab/lab.ts";
 import { COPY_SUFFIX } from "#storage/upgrade/upgrade.ts";
 import { until } from "#test/support/until.ts";
@@ -48,6 +48,30 @@ test("no alert is lost in a rolling upgrade, a rollback from the copy and a seco
       });
   } finally {
     feed.stop();
+    await cluster.close();
+  }
+});
+
+test("upgraded members share the posts of httpPost, and a released member sends its own", async () => {
+  const released = await launcherOf(LAST_RELEASE);
+  const cluster = await TestCluster.open({ alert: "", launch: (i) => (i === 0 ? released : []) });
+  const { received, url } = cluster.webhook;
+  const isIdle = async ({ process }) => {
+    const { stats } = await getJson(process, "tasks/posts");
+    const node = stats["node-stats"].http_post2;
+    return node.collected > 0 && node.posts_waiting === 0;
+  };
+  try {
+    const script = `dbrp "telegraf"."autogen"\nstream|from().measurement('orders')|httpPost('${url}')`;
+    await cluster.defineClusterTask("posts", script);
+    await until("the task runs everywhere", async () => {
+      const { members } = await getJson(cluster.at(0).process, "tasks/posts");
+      return members.length === 3 || members;
+    });
+    await cluster.write("orders v=1 1");
+    for (const member of cluster.members) await until("no post is queued", () => isIdle(member));
+    expect(received).toHaveLength(2);
+  } finally {
     await cluster.close();
   }
 });

@@ -4,6 +4,7 @@ import { LastRunTimes } from "#cluster/replication/last-run-times.ts";
 import type { Suspension } from "#ownership/suspension.ts";
 import { RETURN_DELAYS } from "#tasks/cluster/limits.ts";
 import { SharedPeriods } from "#tasks/cluster/shared-periods.ts";
+import { SharedPosts } from "#tasks/cluster/shared-posts.ts";
 import { firstIdOf, taskKey } from "#tasks/cluster/shared-tasks.ts";
 import { TaskReplication } from "#tasks/cluster/task-replication.ts";
 import { TaskRunners } from "#tasks/cluster/task-runners.ts";
@@ -15,6 +16,7 @@ export interface Placement {
   readonly runners: TaskRunners;
   readonly duties: SharedDuties;
   readonly periods: SharedPeriods;
+  readonly postSharing: SharedPosts;
 }
 
 /**
@@ -61,6 +63,7 @@ export function openPlacement(
     table,
     runners,
     periods,
+    postSharing: registry.add(new SharedPosts({ ...member, runners })),
     duties: {
       share: (topic) => ownership.shareDuty(topic),
       end: (topic) => ownership.closeInline(topic),

@@ -10,9 +10,9 @@ import { type PastEvents, recordingPort } from "../alert-node/past-events.ts";
 import { type Reading, RowEvidence, type Scrutiny } from "../alert-node/row-evidence.ts";
 import { ancestorsOf, windowEveryMs } from "../alert-node/stateful-ancestors.ts";
 import { isRetryable } from "../batches/query-report.ts";
-import type { IoPorts } from "../io-ports.ts";
 import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
+import type { EngineServices } from "../ports.ts";
 import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
 import { type CarriedNodes, CarriedState, carriesState } from "./carried-state.ts";
 import { DoubtfulOutputs, type OutputText } from "./doubtful-outputs.ts";
@@ -32,7 +32,8 @@ const isOfPresent = (node: NodeDefinition): boolean =>
   node.type.observesParent === true || timeUseOf(node) === "present";
 
 /** Only the copy that reports missed periods may send anything. */
-const NO_OUTPUTS: Pick<IoPorts, "points" | "posts"> = {
+const NO_OUTPUTS: Pick<EngineServices, "points" | "posts" | "postSharing"> = {
+  postSharing: undefined,
   posts: {
     endpoint: () => ({ url: "http://localhost", headers: {}, rowTemplate: "" }),
     post: () => Promise.resolve({ status: 200, body: "" }),

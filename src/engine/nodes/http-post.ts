@@ -4,7 +4,8 @@
  * Requests do not block the task, and are sequential within a group. Data is forwarded in order
  * even if the request fails; `codeField` is 0 if there was no response. When the queue is full
  * (limits.ts), messages are dropped and counted as `posts_dropped`. Stopping the task waits for
- * pending requests, with a timeout.
+ * pending requests, with a timeout. In a cluster, one member sends each request, and the others keep
+ * the message queued until it has.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -12,12 +13,13 @@ import { encodeJson } from "#lib/formats/json.ts";
 import { mergeHeaders } from "#lib/http/http-headers.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import { pointText } from "#model/point-text.ts";
 import { type Row, rowOfBatch, rowOfPoint } from "#model/result.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 import { parseTextTemplate, staticTemplateErrors, type Template } from "#template/template.ts";
 import { GoDuration, GoFloat, GoStruct, GoTime, stringMap } from "#template/values.ts";
 import { Calls, strings, timerMs } from "../calls.ts";
-import type { PostEndpoint } from "../io-ports.ts";
+import type { PostEndpoint, PostSharing } from "../io-ports.ts";
 import { type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { FieldWriter } from "../points/field-writer.ts";
 import { PostQueue } from "../points/post-queue.ts";
@@ -119,6 +121,8 @@ interface Content {
  */
 const TEMPLATES_MAX = 4;
 
+const isSuccess = (status: number): boolean => status >= 200 && status <= 299;
+
 class HttpPost extends BatchCollectingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
@@ -203,12 +207,15 @@ class HttpPost extends BatchCollectingNode {
     forward: (code: number) => void,
   ): void {
     const { buffered } = this.#context;
+    const sharing = this.#sharing();
     let code = 0;
     const taken = this.#queue.add({
       queueKey: group,
       points,
       run: async () => {
-        code = content === undefined ? 200 : await this.#send(content);
+        if (content === undefined) code = 200;
+        else if (sharing === undefined) code = await this.#send(content);
+        else await this.#sendOnce(sharing, group, content);
       },
       deliver: () => {
         buffered.release(points);
@@ -221,6 +228,32 @@ class HttpPost extends BatchCollectingNode {
     }
     this.#dropped.value++;
     this.#context.error("failed to POST data", new Error("too many posts are waiting"));
+  }
+
+  /** With `codeField`, each member needs its own response. Kafka gives each point to one member. */
+  #sharing(): PostSharing | undefined {
+    const { kafka, services, task } = this.#context;
+    if (this.#code !== undefined || kafka !== undefined) return undefined;
+    return services.postSharing?.isShared(task.id) ? services.postSharing : undefined;
+  }
+
+  /** Never rejects. */
+  async #sendOnce(sharing: PostSharing, group: Group, content: () => Content): Promise<void> {
+    const { definition, task } = this.#context;
+    try {
+      const made = content();
+      // Members can get the points of different hosts in a different order.
+      const points = made.points.map(pointText).sort();
+      const post = {
+        url: this.#render(this.#target().url, made),
+        identity: [task.id, definition.name, made.name, group.id, ...points].join("\n"),
+        send: async () => isSuccess(await this.#send(() => made)),
+      };
+      const where = await sharing.postOnce(post, this.#stop.signal);
+      if (where === "elsewhere") this.#context.setFailure(undefined);
+    } catch (error) {
+      this.#reportError(error);
+    }
   }
 
   /** Returns the HTTP status, or 0 if there was no response. Never rejects. */
@@ -237,17 +270,19 @@ class HttpPost extends BatchCollectingNode {
         },
         this.#stop.signal,
       );
-      if (response.status < 200 || response.status > 299)
-        this.#refused(response.status, response.body);
-      else this.#context.setFailure(undefined);
+      if (isSuccess(response.status)) this.#context.setFailure(undefined);
+      else this.#refused(response.status, response.body);
       return response.status;
     } catch (error) {
-      if (!this.#stop.signal.aborted) {
-        this.#context.error("failed to POST data", errorMessage(error));
-        this.#markFailing(errorMessage(error));
-      }
+      this.#reportError(error);
       return 0;
     }
+  }
+
+  #reportError(error: unknown): void {
+    if (this.#stop.signal.aborted) return;
+    this.#context.error("failed to POST data", errorMessage(error));
+    this.#markFailing(errorMessage(error));
   }
 
   /** A script with `codeField` handles failed requests itself. */

@@ -4,6 +4,7 @@ import type { DesiredState } from "#api/definitions.ts";
 import { HandlerBody } from "#api/handlers.ts";
 import { advisoriesOf, type Subjects } from "#apply/advice/advisories.ts";
 import { type Effects, effectsOf } from "#apply/advice/effects.ts";
+import { hostHandlerNotes } from "#apply/advice/host-handlers.ts";
 import { misspeltTopicHints } from "#apply/advice/topic-hint.ts";
 import { handlerWarning, type TaskAdvice, taskAdvice } from "#apply/advice/warnings.ts";
 import {
@@ -118,7 +119,7 @@ export const definitions = [
             files: await filesFor(call.user, changes, all),
             warnings: [...warnings, ...(check ? advice.warnings : [])],
             ...(notes.length > 0 && { notes }),
-            ...(await scriptNotes(subjects, all)),
+            ...(await scriptNotes(subjects, changes, all)),
             ...reportJson(report, [...skipped, ...advice.advisories], skipped),
             ...(undeclared.length > 0 && {
               undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
@@ -185,7 +186,7 @@ export const definitions = [
           changes: changes.map(plannedChange),
           warnings: [...warnings, ...advice.warnings],
           ...(notes.length > 0 && { notes }),
-          ...(await scriptNotes(subjects, services)),
+          ...(await scriptNotes(subjects, changes, services)),
           ...reportJson(report, [...skipped, ...advice.advisories], skipped),
         };
       }),
@@ -274,11 +275,18 @@ async function subjectsOf(definitions: readonly Definition[], services: Uses): P
 }
 
 /** They are not among the warnings, which fail `-strict`. */
-async function scriptNotes({ tasks }: Subjects, { clock, language }: Uses) {
+async function scriptNotes({ tasks }: Subjects, changes: readonly Change[], services: Uses) {
+  const { clock, language } = services;
+  const newClusterTasks = new Set(
+    changes.flatMap(({ kind, key, before, after }) =>
+      kind === "task" && before === undefined && after?.body["cluster"] === true ? key : [],
+    ),
+  );
   const notes: string[] = [];
   await new TimeSlice(clock).each(tasks, (task) => {
     for (const { line, message } of sharedIdsOfTask(task, language))
       notes.push(`task ${task.id}, line ${line}: ${message}`);
+    if (newClusterTasks.has(task.id)) notes.push(...hostHandlerNotes(task, services));
   });
   return notes.length > 0 ? { "script-notes": notes } : {};
 }

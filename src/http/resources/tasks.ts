@@ -8,6 +8,7 @@
 
 import type { Task, TaskOutput, Vars } from "#api/tasks.ts";
 import { advisoriesOf } from "#apply/advice/advisories.ts";
+import { hostHandlerNotes } from "#apply/advice/host-handlers.ts";
 import { taskAdvice } from "#apply/advice/warnings.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { isPlainNumber, sorted } from "#lib/formats/json.ts";
@@ -66,6 +67,7 @@ export const tasks = [
     const change = changeOf(call, services);
     const task = await services.tasks.create(change, checkOf(call));
     if (task.cluster && change.cluster === undefined) warnOfSharedChange(call, "task", services);
+    if (task.cluster) call.warn(...hostHandlerNotes(task, services));
     return savedResponse(call, task, services);
   }),
   route(

@@ -50,3 +50,18 @@ export const PERIOD_MARKS_PER_CALL = 1_000;
 
 /** A bid to catch up lapses if it is not repeated within this time, in ms. */
 export const CATCH_UP_BID_MS = 5_000;
+
+/** Maximum posts in one `claim-posts` call. Further posts take further calls. */
+export const POST_CLAIMS_PER_CALL = 1_000;
+
+/** A member that does not respond to a claim within this time is taken not to post, in ms. */
+export const POST_CLAIM_TIMEOUT_MS = 5_000;
+
+/** A standby asks again about a post after the first time, and then doubles it up to the second. */
+export const POST_POLL_MS = { first: 10, last: 250 } as const;
+
+/** After a post that took this long to fail, a member lets no others wait for that server, in ms. */
+export const SLOW_POST_FAILURE_MS = 250;
+
+/** Maximum posts that a member remembers. At the limit, it forgets the older half. */
+export const REMEMBERED_POSTS_MAX = 100_000;

@@ -1,7 +1,7 @@
 /** What a cluster with default settings shares, and what its commands say about the rest. */
 
 import { afterEach, expect, test } from "bun:test";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expected, getJson, point, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
@@ -73,6 +73,30 @@ test("a task that is defined on two of three members runs on all, and each alert
   expect(on(0, "define own -tick DIR/disk.tick -cluster=false").stderr).not.toContain(address(1));
   expect(on(0, "delete tasks own").stderr).not.toContain(address(1));
   expect(on(0, "delete tasks disk").stderr).toContain(address(1));
+});
+
+test("define warns and apply notes that any member may run the log() or exec() of a new task", async () => {
+  const { folder, on } = await open();
+  const script = `${SCRIPT}.log('${folder}/alerts.log').exec('true')\n`;
+  const text = (id) => `task ${id}: any member of the cluster may run its .log() and .exec()`;
+  mkdirSync(join(folder, "git/tasks"), { recursive: true });
+  writeFileSync(join(folder, "log.tick"), script);
+  expect(on(0, "define new -tick DIR/log.tick").stderr).toContain(text("new"));
+  for (const words of [
+    "new -tick DIR/log.tick",
+    "own -tick DIR/log.tick -cluster=false",
+    "disk -tick DIR/disk.tick",
+  ])
+    expect(on(0, `define ${words}`).stderr).not.toContain("any member");
+
+  for (const [id, flag] of Object.entries({ a: "-strict", b: "-strict-all" })) {
+    writeFileSync(join(folder, `git/tasks/${id}.tick`), script);
+    const { code, stderr } = on(0, `apply DIR/git ${flag}`);
+    expect([code, stderr]).toEqual([0, expect.stringContaining(`note: ${text(id)}`)]);
+    expect(stderr.match(/any member/g)).toHaveLength(1);
+  }
+  writeFileSync(join(folder, "git/tasks/c.tick"), script);
+  expect(on(0, "apply DIR/git -cluster=false").stderr).not.toContain("any member");
 });
 
 test("export, backup and member remove do not lose the local task of another member", async () => {

@@ -147,7 +147,7 @@ function checkReceiver(
   return violations;
 }
 
-/** Each member sends the rows that it evaluates. */
+/** After a fault, each member may send the rows that it evaluates. */
 function checkOutputs(story: Story, punctual: Outcome, actual: Outcome): string[] {
   const allowed = ALLOWED_DIFFERENCES.flatMap(({ outputs }) => outputs?.(story) ?? []);
   // The totals of periods that do not wait for a repair can be wrong, but each is still sent once.
