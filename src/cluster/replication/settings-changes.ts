@@ -8,7 +8,6 @@ import { changeSettings, type SettingsChange } from "../calls/change-settings.ts
 import { checkSettings } from "../calls/check-settings.ts";
 import { isAway } from "../placement/task-placement.ts";
 import type { ClusterView, MemberView, Rpc } from "../ports.ts";
-import { PROTOCOL } from "../protocol.ts";
 import { askMembers } from "../rpc/ask-members.ts";
 import { serve } from "../rpc/typed-calls.ts";
 import { SETTINGS_TIMEOUT_MS } from "./limits.ts";
@@ -46,8 +45,6 @@ export interface MadeChange {
 type Gap = readonly [MemberView, string];
 
 const LATER = "the change reaches MEMBERS later, when contact is restored";
-const PREVIOUS =
-  "MEMBERS may get the change only after the upgrade; to apply it now, repeat it with -everywhere";
 const never = (reason: string): string => `the change will not reach MEMBERS, because ${reason}`;
 
 export class SettingsChanges {
@@ -108,12 +105,11 @@ export class SettingsChanges {
       this.#deps,
       checkSettings,
       { payload: { keys }, timeoutMs: SETTINGS_TIMEOUT_MS },
-      { isAsked: (one) => !isForwarded && isCurrent(one) && one.protocol >= PROTOCOL },
+      { isAsked: (one) => !isForwarded && isCurrent(one) },
     );
     return others.flatMap((member): readonly Gap[] => {
       if (!isCurrent(member)) return [[member, LATER]];
       if (isForwarded) return [];
-      if (member.protocol < PROTOCOL) return [[member, PREVIOUS]];
       const reason = responses.find((one) => one.member.id === member.id)?.response.reason;
       if (reason === "") return [];
       return [[member, reason === undefined ? LATER : never(reason)]];
