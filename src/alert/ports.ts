@@ -163,7 +163,7 @@ export interface HandlerHealth {
   readonly reason: string;
 }
 
-/** Persistent storage for silences or marks. Writes are durable when their promise resolves. */
+/** Persistent storage for silences. Writes are durable when their promise resolves. */
 export interface RecordStore<Change> {
   load(): Iterable<Change>;
   put(change: Change): Promise<void>;

@@ -1,7 +1,4 @@
-/**
- * Serializes edits of silences and marks, so that memory is never ahead of the disk, and replicates
- * each edit.
- */
+/** Serializes and replicates edits of silences, so that memory is never ahead of the disk. */
 
 export interface Decided<Edit, Change> {
   readonly edit: Edit;

@@ -1,5 +1,5 @@
 /**
- * Push and paginated sync calls for records that are replicated whole, such as silences and marks.
+ * Push and paginated sync calls for records that are replicated whole, namely silences.
  *
  * A record is sent as its stored row and is validated by the same decoder.
  */
