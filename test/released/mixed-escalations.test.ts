@@ -12,11 +12,11 @@ const PEOPLE = ["anna", "ben", "chris"];
 const ALERTS_PER_STEP = 6;
 const PARTITIONS = 6;
 
-test("with direct writes, no page is lost, and each is repeated at most once", () =>
+test("with direct writes, no page is lost or repeated", () =>
   escalateThroughUpgrade("", (cluster, line) => cluster.write(line)));
 
 test.skipIf(realKafkaMissing() !== undefined)(
-  "with Kafka, no page is lost, and each is repeated at most once",
+  "with Kafka, no page is lost or repeated",
   async () => {
     const kafka = await RealKafka.start({
       brokers: 1,
@@ -100,7 +100,7 @@ async function escalateThroughUpgrade(sections: string, send) {
     await until("every page", arrival("CRITICAL"), 120_000);
     for (const host of hosts) await report(host, "OK");
     await until("every recovery", arrival("OK"), 120_000);
-    expect(countsOf("CRITICAL").filter(({ count }) => count > 2)).toEqual([]);
+    expect(countsOf("CRITICAL").filter(({ count }) => count > 1)).toEqual([]);
   } finally {
     await cluster.close();
     await Promise.all(phones.map(({ hook }) => hook.close()));

@@ -11,7 +11,7 @@ import type { IdTable } from "#cluster/messages/member-id.ts";
 import type { Profile } from "#cluster/messages/message.ts";
 import { withPartitionRole } from "#cluster/partition-role.ts";
 import type { Address, MemberId } from "#cluster/ports.ts";
-import { withProtocolRole } from "#cluster/protocol.ts";
+import { PROTOCOL } from "#cluster/protocol.ts";
 import { withRunsRole } from "#cluster/runs-role.ts";
 import { Core } from "#cluster/swim/core.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
@@ -119,6 +119,8 @@ export class SimMember implements Host {
   zone: string | undefined;
   /** Its next start is that of a release with zones, in this one. */
   laterZone: string | undefined;
+  /** The protocol number from its next start on. */
+  protocol = PROTOCOL;
   /** `[alert] redundancy` from its next start on. */
   redundancy = 0;
   taskRedundancy: number | undefined;
@@ -508,7 +510,7 @@ export class SimMember implements Host {
   #profile(boot: bigint, joined: number): Profile {
     const { host, port } = this.address;
     const roles = withPartitionRole(
-      withRunsRole(withProtocolRole(["worker"]), this.taskRedundancy),
+      withRunsRole(["worker", `knows=${this.protocol}`], this.taskRedundancy),
       this.partition === undefined ? undefined : { name: this.partition, tags: ["host"] },
     );
     return {
