@@ -94,13 +94,11 @@ async function doctor(s: Session): Promise<void> {
   await s.write(`cpu,host=a v=1 ${now}`);
   await observe("on a healthy server");
   await s.write(`cpu,host=b v=1 ${now + 3_600}`);
-  // Releases without this setting have no alerts that are only listed.
-  if ((await s.run("kapacitord config", "print the settings")).includes("notify-all-health-alerts"))
-    await until("the health alert is listed", async () =>
-      (await (await s.request("/kapacitor/v1/alerts/topics/kapacitor/events")).text()).includes(
-        "future",
-      ),
-    );
+  await until("the health alert is listed", async () =>
+    (await (await s.request("/kapacitor/v1/alerts/topics/kapacitor/events")).text()).includes(
+      "future",
+    ),
+  );
   await observe("after a point from the future");
 }
 
