@@ -278,11 +278,8 @@ export class Silences {
     return this.list().filter((silence) => silenceStatus(silence, now) !== "expired").length;
   }
 
-  /** The highest version counter seen. */
-  get counter(): number {
-    let highest = 0;
-    for (const { version } of this.#byId.values()) highest = Math.max(highest, version.counter);
-    return highest;
+  versionOf(id: string): SilenceVersion | undefined {
+    return this.#byId.get(id)?.version;
   }
 
   /**

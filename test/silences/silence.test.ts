@@ -269,10 +269,11 @@ describe("versions of members", () => {
     const { service, store } = world();
     const told: SilenceChange[] = [];
     service.onChange(async (one) => void told.push(one));
-    await service.apply(change({}, 41, "m9"));
+    const ahead = 2 ** 51;
+    await service.apply(change({}, ahead, "m9"));
     expect(told).toEqual([]);
     await service.expire("s1");
-    expect(told.map(({ version }) => version)).toEqual([{ counter: 42, member: "m1" }]);
+    expect(told.map(({ version }) => version)).toEqual([{ counter: ahead + 1, member: "m1" }]);
     expect(service.changes()).toEqual(told);
     expect(store.table(silenceKind).get("s1")).toEqual(told[0]);
   });

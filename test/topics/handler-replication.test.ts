@@ -335,7 +335,7 @@ describe("repair", () => {
     expect(sites.site(2).ids).toEqual(["t/h"]);
   });
 
-  test("concurrent edits converge on all members, and the losing edit is logged with both members' IDs", async () => {
+  test("concurrent edits converge on all members", async () => {
     const sites = new Sites(3);
     await sites.site(1).replication.create(spec("h"), false);
     for (const site of sites.all) site.member.reachable = false;
@@ -345,10 +345,6 @@ describe("repair", () => {
     await sites.link();
     await sites.link();
     for (const site of sites.all) expect(site.attached.get("t/h")?.match).toBe("two");
-    const lost = sites.site(1).log.find(({ message }) => message.startsWith("concurrent edit"));
-    expect(lost?.fields).toMatchObject({ member: memberId(1), winner: memberId(2), handler: "h" });
-    expect(lost?.fields).toHaveProperty("winner");
-    expect(JSON.stringify(lost)).not.toContain("match");
   });
 
   test.each([

@@ -140,14 +140,15 @@ describe("a secret record", () => {
     expect(restart(2).shared.of(secretBoats).size).toBe(1);
   });
 
-  test("its content is not logged when it loses a conflict with another edit", async () => {
+  test("its content is not logged when the cluster's version replaces it", async () => {
     const { site, link } = membersWith(0, 0);
     await site(1).shared.of(secretBoats).put({ id: "ark", crew: 4711 });
     await site(2).shared.of(secretBoats).put({ id: "ark", crew: 4712 });
+    for (const n of [1, 2]) site(n).member.join("other", [1, 2]);
     for (const n of [1, 2]) site(n).encrypt();
     await link();
     const logged = JSON.stringify([site(1).log, site(2).log]);
-    expect(logged).toContain("concurrent edit of a secret lost");
+    expect(logged).toContain("secret replaced by the cluster's");
     expect(logged).not.toMatch(/4711|4712|"ark"/);
   });
 });

@@ -168,18 +168,15 @@ describe("edits", () => {
     expect(table.counters()["task_edits_refused_full"]).toBe(1);
   });
 
-  test("concurrent ones end alike, and the one that lost is logged without its content", async () => {
+  test("of concurrent ones the later wins, although the other member made more", async () => {
     const sites = new Sites(2);
     for (const { member } of sites.all) member.reachable = false;
-    await sites.site(1).save("task/t", fields("one"));
-    await sites.site(2).save("task/t", fields("two"));
+    for (const script of ["a", "b"]) await sites.site(2).save("task/t", fields(script));
+    sites.clock.advance(1);
+    await sites.site(1).save("task/t", fields("later"));
     for (const { member } of sites.all) member.reachable = true;
     await sites.link();
-    expect(sites.values("task/t")).toEqual([fields("two"), fields("two")]);
-    const lost = sites.site(1).message("concurrent edit of a task lost");
-    expect(lost?.fields).toMatchObject({ definition: "task/t", winner: memberId(2) });
-    expect(lost?.fields).toHaveProperty("winner");
-    expect(JSON.stringify(lost)).not.toContain("script");
+    expect(sites.values("task/t")).toEqual([fields("later"), fields("later")]);
   });
 
   test("large ones are synced in several pages", async () => {

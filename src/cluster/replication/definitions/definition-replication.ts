@@ -14,15 +14,14 @@ import { isUnknownCall } from "../../rpc/rpc-error.ts";
 import { callPeer, serve } from "../../rpc/typed-calls.ts";
 import { CONTACT_EVERY_MS, PUSH_TIMEOUT_MS, WRITE_RETRY_MS } from "../limits.ts";
 import { REPLICATION_STATE } from "../tables.ts";
+import { VersionClock } from "../version-clock.ts";
 import { DefinitionSync } from "./definition-sync.ts";
-import { type Definition, DefinitionTable, type VersionClock } from "./definition-table.ts";
+import { type Definition, DefinitionTable } from "./definition-table.ts";
 import type { ReplicatedKind, ReplicationDeps } from "./replicated-kind.ts";
 
 export interface ReplicationOptions {
   /** `[alert] full-sync-interval`, ms. */
   readonly fullSyncMs: number;
-  /** Source of version counters. Defaults to a Lamport counter. */
-  readonly versions?: VersionClock;
   /** True for keys that are dropped when this member joins or leaves a cluster. */
   readonly isClusterBound?: ((key: string) => boolean) | undefined;
 }
@@ -83,7 +82,10 @@ export class DefinitionReplication<V> {
     this.#kind = kind;
     this.#effects = effects;
     this.#isClusterBound = options.isClusterBound;
-    this.#table = new DefinitionTable(() => base.membership.view().localId, options.versions);
+    this.#table = new DefinitionTable(
+      () => base.membership.view().localId,
+      new VersionClock(base.clock),
+    );
     const view = base.membership.view();
     const state = base.store.table(kind.state).get(REPLICATION_STATE);
     this.#clusterId = state?.clusterId ?? view.clusterId;
@@ -281,20 +283,13 @@ export class DefinitionReplication<V> {
     if (revived.length > 0) void this.push(from, revived, 1);
   }
 
-  /**
-   * Logs an edit that lost a conflict in full, because the log is the only remaining record of it.
-   */
+  /** Logs a definition that this member has brought along, if the cluster's version replaces it. */
   #logReplaced(before: Definition<V> | undefined, after: Definition<V>): void {
-    if (before?.value == null || Bun.deepEquals(before.value, after.value)) return;
-    const wasOffered = before.version.counter === 0;
-    const isConcurrent = before.version.counter === after.version.counter;
-    if (!wasOffered && !isConcurrent) return;
+    if (before?.value == null || before.version.counter !== 0) return;
+    if (Bun.deepEquals(before.value, after.value)) return;
     const { noun, logFields } = this.#kind;
-    const message = wasOffered
-      ? `${noun} replaced by the cluster's`
-      : `concurrent edit of a ${noun} lost`;
     // Any definition can contain secrets, so its value is not logged.
-    this.#base.log.warn(message, {
+    this.#base.log.warn(`${noun} replaced by the cluster's`, {
       ...logFields(before.key),
       member: before.version.member,
       winner: after.version.member,

@@ -13,6 +13,7 @@ import { compareBytes } from "#lib/formats/json.ts";
 import { digestOf } from "../../placement/ranking.ts";
 import type { MemberId } from "../../ports.ts";
 import { RECREATED_AFTER_MS, TOMBSTONE_MS } from "../limits.ts";
+import type { VersionClock } from "../version-clock.ts";
 
 export interface Version {
   /**
@@ -41,27 +42,6 @@ export type MergeResult<V> =
   /** The incoming tombstone predates the local definition, which survives with a new version. */
   | { readonly kind: "revived"; readonly now: Definition<V> };
 
-/** Source of version counters. */
-export interface VersionClock {
-  /** Returns a counter greater than all earlier ones. */
-  next(): number;
-  /** Records a counter issued by another member or before a restart. */
-  observe(counter: number): void;
-}
-
-/** A Lamport clock: an edit wins over all edits that its author had seen. */
-class LamportClock implements VersionClock {
-  #last = 0;
-
-  next(): number {
-    return ++this.#last;
-  }
-
-  observe(counter: number): void {
-    this.#last = Math.max(this.#last, counter);
-  }
-}
-
 export class DefinitionTable<V> {
   readonly #self: () => MemberId;
   readonly #clock: VersionClock;
@@ -73,7 +53,7 @@ export class DefinitionTable<V> {
   /** Sorted keys, computed lazily for pagination. */
   #keys: readonly string[] | undefined;
 
-  constructor(self: () => MemberId, clock: VersionClock = new LamportClock()) {
+  constructor(self: () => MemberId, clock: VersionClock) {
     this.#self = self;
     this.#clock = clock;
   }
@@ -101,8 +81,7 @@ export class DefinitionTable<V> {
    * effect.
    */
   edit(key: string, value: V | null, at: number): Definition<V> {
-    const replaced = this.get(key)?.version.counter ?? 0;
-    const counter = Math.max(this.#clock.next(), replaced + 1);
+    const counter = this.#clock.next(this.get(key)?.version.counter);
     return { key, value, version: { counter, member: this.#self() }, at };
   }
 
@@ -124,7 +103,9 @@ export class DefinitionTable<V> {
       mine !== undefined &&
       (isRecreated(mine, other) || isBroughtAfter(mine, other, isJoining))
     ) {
-      const now = this.edit(mine.key, mine.value, mine.at);
+      // Nobody has edited it now, so it must beat only the tombstone.
+      const version = { counter: other.version.counter + 1, member: this.#self() };
+      const now = { ...mine, version };
       this.put(now);
       return { kind: "revived", now };
     }

@@ -2,12 +2,11 @@
  * Replicates shared records of many kinds in one table.
  *
  * Records are opaque to replication. A new kind therefore needs no RPC call or table of its own,
- * and members store and forward kinds that they do not know. Versions are hybrid clock timestamps,
- * so the later edit wins, and an edit always wins over those that its author had seen.
+ * and members store and forward kinds that they do not know.
  */
 
 import { within } from "#lib/clock.ts";
-import { HybridClock, millisOf } from "#lib/hybrid-clock.ts";
+import { millisOf } from "#lib/hybrid-clock.ts";
 import {
   type Fields,
   type Saved,
@@ -19,7 +18,6 @@ import type { UnreadableRow } from "#storage/store.ts";
 import type { MemberId } from "../../ports.ts";
 import { encodePayload } from "../../rpc/codec.ts";
 import { DefinitionReplication } from "../definitions/definition-replication.ts";
-import type { VersionClock } from "../definitions/definition-table.ts";
 import { pushToLiveMembers } from "../definitions/push.ts";
 import type { ReplicatedKind, ReplicationDeps } from "../definitions/replicated-kind.ts";
 import { REFRESH_WAIT_MS, SHARED_ROWS_MAX } from "../limits.ts";
@@ -41,7 +39,7 @@ export class RecordSet {
     this.#base = base;
     this.#definitions = table.definitions;
     const isClusterBound = table.isSecret && ((key: string) => this.#clusterBound.has(kindOf(key)));
-    const options = { fullSyncMs, versions: versionsOf(base), isClusterBound };
+    const options = { fullSyncMs, isClusterBound };
     this.#replication = new DefinitionReplication(base, table, options, {
       merged: (changes) => this.#reload(changes.map(({ now }) => now.key)),
       dropped: (definitions) => void this.#reload(definitions.map(({ key }) => key)),
@@ -175,17 +173,4 @@ export class RecordSet {
 
 function kindOf(key: string): string {
   return key.slice(0, key.indexOf("/"));
-}
-
-/**
- * Returns a hybrid clock that clamps remote timestamps, so that one wrong clock cannot advance all
- * others.
- */
-function versionsOf({ clock }: ReplicationDeps): VersionClock {
-  const stamps = new HybridClock();
-  const wallMs = (): number => Math.max(0, clock.now().ms);
-  return {
-    next: () => stamps.tick(wallMs()),
-    observe: (counter) => void stamps.hear(counter, wallMs()),
-  };
 }
