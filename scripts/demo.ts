@@ -11,7 +11,17 @@ import { join } from "node:path";
 import { scriptArguments } from "./arguments.ts";
 import { build } from "./build.ts";
 import { startInfluxd } from "./lab/influxd.ts";
-import { CPU_TASK, CpuFeed, keyOf, Member, mustRun, until, Webhook, write } from "./lab/lab.ts";
+import {
+  CPU_TASK,
+  CpuFeed,
+  cli,
+  keyOf,
+  Member,
+  mustRun,
+  until,
+  Webhook,
+  write,
+} from "./lab/lab.ts";
 import { kafkaDemo } from "./lib/kafka-demo.ts";
 
 const { flags } = scriptArguments({
@@ -111,6 +121,8 @@ async function startMembers(influxUrl: string | undefined): Promise<void> {
 
 function joinMembers(): void {
   const [first, second] = pair();
+  say(`$ kapacitorctl member list -url ${second.url}`);
+  say(cli("kapacitorctl", "member", "list", "-url", second.url).stderr.trim());
   say(`$ kapacitorctl member add -url ${first.url} ${second.rpcAddress}`);
   mustRun("kapacitorctl", "member", "add", "-url", first.url, second.rpcAddress);
   for (const member of [first, second]) {

@@ -111,6 +111,7 @@ export class BenchDaemon implements AsyncDisposable {
 
   /** Adds another daemon to this one's cluster. */
   async addMember(other: BenchDaemon): Promise<void> {
+    await runBinary("kapacitorctl", "member", "list", "-url", other.url);
     await runBinary("kapacitorctl", "member", "add", "-url", this.url, other.#member.rpcAddress);
   }
 

@@ -215,6 +215,7 @@ export function isExplained(times: readonly number[], killedAt: readonly number[
 /** Adds a member that also runs the task. */
 export async function addMember(cluster: TestCluster): Promise<void> {
   const added = await cluster.startMember(cluster.members.length);
+  await runWhileServing("kapacitorctl", "member", "list", "-url", added.process.url);
   const words = ["member", "add", "-url", cluster.at(0).process.url, added.process.rpcAddress];
   await runWhileServing("kapacitorctl", ...words);
   await cluster.defineTask("t", [added]);

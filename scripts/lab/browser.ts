@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { type Browser, chromium, type Page } from "playwright-core";
+import { isOperatorOf } from "./operator.ts";
 import { missingProgram } from "./real-server.ts";
 
 const FLAGS = [
@@ -40,6 +41,7 @@ export async function openPage(
   options: Parameters<Browser["newPage"]>[0] = {},
 ): Promise<Watched> {
   const page = await browser.newPage(options);
+  if (isOperatorOf(origin)) await signIn(page, origin);
   const faults: string[] = [];
   page.on("pageerror", (error) => faults.push(error.message));
   page.on("console", (message) => {
@@ -49,6 +51,15 @@ export async function openPage(
     if (!request.url().startsWith(`${origin}/`)) faults.push(`asked ${request.url()}`);
   });
   return { page, faults };
+}
+
+/** Gives the page a session of the server's owner, as a sign-in link does. */
+export async function signIn(page: Page, origin: string): Promise<void> {
+  const post = (path: string, body: string | null): Promise<Response> =>
+    fetch(`${origin}/kapacitor/v1/sessions/${path}`, { method: "POST", body });
+  const { headers } = await post("owner", await (await post("links", null)).text());
+  const cookies = headers.getSetCookie().map((text) => Bun.Cookie.parse(text));
+  await page.context().addCookies(cookies.map(({ name, value }) => ({ name, value, url: origin })));
 }
 
 const AXE = "axe-core/axe.min.js";

@@ -189,9 +189,10 @@ export class TestCluster {
   join(member: ClusterMember): void {
     const { url } = (this.members.find(({ process }) => process.pid > 0) ?? this.at(0)).process;
     const add = ["kapacitorctl", "member", "add", "-url", url, member.process.rpcAddress];
+    cli("kapacitorctl", "member", "list", "-url", member.process.url);
     const { code, stderr } = cli(...add);
     if (code === 0) return;
-    if (!stderr.includes("older than a day")) throw new Error(`${add.join(" ")}: ${stderr}`);
+    if (!stderr.includes("its owner's consent")) throw new Error(`${add.join(" ")}: ${stderr}`);
     const token = mustRun("kapacitorctl", "member", "token", "-url", member.process.url).trim();
     mustRun(...add, "-token", token);
   }

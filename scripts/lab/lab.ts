@@ -20,6 +20,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { RUNTIME_ENVIRONMENT } from "#cli/process/runtime-environment.ts";
 import { daemonLog } from "./daemon-log.ts";
+import { actAsOperator } from "./operator.ts";
 import { until } from "./until.ts";
 
 export { until };
@@ -167,6 +168,10 @@ export class Member {
     return `${this.host}:${this.rpcPort}`;
   }
 
+  get dataDir(): string {
+    return join(this.directory, "data");
+  }
+
   get configPath(): string {
     return join(this.directory, "kapacitor.conf");
   }
@@ -190,6 +195,7 @@ export class Member {
       const how = started.exitCode ?? started.signalCode;
       throw new Error(`${this.name} exited with ${how}:\n${this.logTail()}`);
     });
+    actAsOperator(this.apiPort, this.dataDir, readFileSync(this.configPath, "utf8"));
   }
 
   /** Sends a signal and waits until the process is gone (except for STOP, CONT and HUP). */
@@ -285,6 +291,15 @@ export function mustRun(...args: string[]): string {
   const { stdout, stderr, code } = cli(...args);
   if (code !== 0) throw new Error(`kapacitor ${args.join(" ")}: exit ${code}\n${stdout}${stderr}`);
   return stdout;
+}
+
+/** Forms or extends a cluster as InfluxData's guide does. `member list` is the owner's consent. */
+export function addMember(
+  first: Pick<Member, "url">,
+  added: Pick<Member, "url" | "rpcAddress">,
+): void {
+  mustRun("kapacitorctl", "member", "list", "-url", added.url);
+  mustRun("kapacitorctl", "member", "add", "-url", first.url, added.rpcAddress);
 }
 
 /** Runs the binary asynchronously, so that servers in this process keep responding. */

@@ -6,6 +6,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync
 import { join } from "node:path";
 import { daemonLog } from "./daemon-log.ts";
 import { BINARY, freePort, until } from "./lab.ts";
+import { actAsOperator } from "./operator.ts";
 
 export interface LoneOptions {
   readonly directory: string;
@@ -96,11 +97,13 @@ export async function startLone(options: LoneOptions): Promise<LoneDaemon> {
     closeSync(file);
     return child;
   };
-  const ready = () =>
-    until(`an answer of ${url}`, async () => {
+  const ready = async (): Promise<void> => {
+    await until(`an answer of ${url}`, async () => {
       if (child.exitCode !== null) throw new Error(`the daemon has ended:\n${shown()}`);
       return answers(url);
     });
+    actAsOperator(port, join(options.directory, "data"), options.http);
+  };
   const close = async (): Promise<void> => {
     child.kill("SIGKILL");
     await child.exited;

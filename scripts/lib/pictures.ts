@@ -23,7 +23,7 @@ export async function takeScreenshots(): Promise<readonly string[]> {
   const press = (name: string) => page.getByRole("button", { name }).first().click();
   const paths: string[] = [];
 
-  await open(tour.url, 650);
+  await open(tour.link, 650);
   await press("Fill a disk");
   await page.locator("#backup").getByText("97% full").waitFor({ timeout: 60_000 });
   paths.push(await save(page, "tour"));

@@ -13,6 +13,7 @@ const MAIN_JOBS: readonly string[] = [
   "test/e2e/clients.test.ts",
   "test/e2e/cluster/cluster-alerts-takeover.test.ts",
   "test/e2e/daemon.test.ts",
+  "test/e2e/guards/owner.test.ts",
   "test/e2e/main-job.test.ts",
   "test/e2e/pager-clients.test.ts",
   "test/e2e/pages/tour.test.ts",

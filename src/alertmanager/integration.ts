@@ -1,5 +1,7 @@
 /** The handler definition of one integration of a receiver. */
 
+import type { Service } from "#domain/waking.ts";
+
 /** The handler kind that sends for every type of integration. */
 export const INTEGRATION_KIND = "alertmanager-receiver";
 
@@ -33,4 +35,11 @@ export function serviceEntryOf({
   | undefined {
   const { kind, options } = Object(config);
   return type === "service" ? { kind: String(kind), options: Object(options || {}) } : undefined;
+}
+
+/** The service that a handler sends to, also if the handler is an integration of a route. */
+export function serviceOfHandler(handler: Service): Service {
+  if (handler.kind !== INTEGRATION_KIND) return handler;
+  const { type, config } = Object(handler.options);
+  return serviceEntryOf({ type, config }) ?? { kind: type };
 }

@@ -12,6 +12,8 @@ export type Access =
   | "integration"
   /** Any permission is enough. */
   | "any"
+  /** Only the operator token, which proves that the caller can read the data directory. */
+  | "operator"
   /** Only administrators. */
   | "admin"
   | "read"
@@ -25,14 +27,6 @@ export type Access =
   | "write_points"
   | "post_alerts"
   | "all";
-
-/** The hosts that may call an endpoint while authentication is disabled. */
-export type Hosts =
-  | "any"
-  /** Only the server's own host. */
-  | "own"
-  /** Any host, unless the request adds a program or a file path, or takes a secret. */
-  | "by-content";
 
 /** What an endpoint acts on, which decides who owns its target. See `teams/target-owners.ts`. */
 export type Owner =
@@ -54,34 +48,28 @@ export type Owner =
   | "swap";
 
 type TeamAccess = "respond" | "team" | "oncall";
-type ServerAccess = "api" | "config_api" | "admin" | "all";
 
-/**
- * What an endpoint must declare. One that does more than read or ingest names its `hosts`, and one
- * that admits the users of a team names its `owner`.
- */
+/** What an endpoint must declare. One that admits the users of a team names its `owner`. */
 export type Needs =
-  | { readonly access: TeamAccess; readonly hosts: Hosts; readonly owner: Owner }
-  | { readonly access: ServerAccess; readonly hosts: Hosts }
-  | { readonly access: Exclude<Access, TeamAccess | ServerAccess> };
+  | { readonly access: TeamAccess; readonly owner: Owner }
+  | { readonly access: Exclude<Access, TeamAccess> };
 
 export interface AccessRule {
   readonly access: Access;
-  readonly hosts?: Hosts;
   readonly owner?: Owner;
-  /**
-   * When no credentials are needed: `profiling` with `[http] pprof-enabled`, and the others for
-   * requests from the server's own host while there is no administrator.
-   */
-  readonly openFor?: "profiling" | "first-user" | "first-join";
-  /** `[http] anonymous-access = "alerts"` allows it, although it needs another permission. */
+  /** With `[http] pprof-enabled`, it needs no credentials. */
+  readonly openFor?: "profiling";
+  /** Like the endpoints of senders, it needs no credentials unless `[http] auth-enabled` is set. */
   readonly allowsAnonymous?: true;
-  /** With this query parameter, the endpoint is only for administrators, or the own host. */
+  /** With this query parameter, the endpoint is only for administrators. */
   readonly adminQuery?: readonly [name: string, value: string];
 }
 
 export const POINT_WRITE = { access: "write_points", atRoot: true } as const;
-export const PING_RULES = { GET: { access: "any" }, HEAD: { access: "public" } } as const;
+export const PING_RULES = {
+  GET: { access: "any", allowsAnonymous: true },
+  HEAD: { access: "public" },
+} as const;
 
 /** True for the endpoints that agents send points or alerts to. */
 export const isIngestion = (access: Access): boolean =>

@@ -80,7 +80,6 @@ export const endpoints = {
   "POST /alerts/acks": {
     id: "changeAcks",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary: "Acknowledges, unacknowledges or reassigns firing alerts, or adds a note.",
     body: AckBody,
@@ -103,7 +102,6 @@ export const endpoints = {
   "POST /alerts/ends": {
     id: "resolveAlerts",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary: "Resolves firing alerts whose task was deleted, disabled or changed.",
     body: ResolveBody,

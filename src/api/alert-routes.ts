@@ -171,7 +171,6 @@ export const endpoints = {
   "DELETE /alerts/routes": {
     id: "deleteAlertRoutes",
     access: "api",
-    hosts: "any",
     summary: "Removes the main alertmanager.yml, so that its receivers get no more notifications.",
   },
 } satisfies Endpoints;

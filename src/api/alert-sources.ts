@@ -230,7 +230,6 @@ export const endpoints = {
   "POST /alert-sources/preview": {
     id: "previewAlertSource",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary:
       "Converts a sample request body or email to alerts, and returns the alerts without raising them.",
@@ -250,7 +249,6 @@ export const endpoints = {
   "DELETE /alert-sources/rejections": {
     id: "dismissRejectedAlerts",
     access: "respond",
-    hosts: "any",
     owner: "server",
     summary: "Dismisses the reports of rejected alerts.",
     query: query({ sender: string("The sender whose report is dismissed. Default: all senders.") }),
@@ -293,7 +291,6 @@ export const endpoints = {
   "DELETE /check-ins/:job": {
     id: "deleteCheckIn",
     access: "respond",
-    hosts: "any",
     owner: "check-in",
     summary: "Stops watching a job, and resolves its alerts.",
     query: query({ instance }),

@@ -147,7 +147,6 @@ export const endpoints = {
   "POST /api/v2/silences": {
     id: "saveAlertmanagerSilence",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     atRoot: true,
     stringErrors: true,
@@ -171,7 +170,6 @@ export const endpoints = {
   "DELETE /api/v2/silence/:id": {
     id: "expireAlertmanagerSilence",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     atRoot: true,
     stringErrors: true,
@@ -234,7 +232,6 @@ export const endpoints = {
   "POST /-/reload": {
     id: "reload",
     access: "all",
-    hosts: "any",
     allowsAnonymous: true,
     atRoot: true,
     summary: "Reloads this member's configuration and load directory, like SIGHUP.",

@@ -159,7 +159,6 @@ export const endpoints = {
   "POST /backtests": {
     id: "runBacktest",
     access: "team",
-    hosts: "by-content",
     owner: "script",
     summary:
       "Returns the alerts that a script would have raised on a recording or on InfluxDB data.",
@@ -170,7 +169,6 @@ export const endpoints = {
   "POST /backtests/preview": {
     id: "previewQueries",
     access: "team",
-    hosts: "by-content",
     owner: "script",
     summary: "Runs the SQL queries of a script once, and returns their first rows.",
     body: object({
@@ -184,7 +182,6 @@ export const endpoints = {
   "GET /backtests/:name": {
     id: "getBacktestProgress",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary: "Shows the progress of a running backtest.",
     response: object({ read: number("The fraction of the work that is done, from 0 to 1.") }),
@@ -193,7 +190,6 @@ export const endpoints = {
   "POST /backtests/case": {
     id: "createTestCase",
     access: "team",
-    hosts: "by-content",
     owner: "script",
     summary:
       "Runs a backtest, and turns the data around its first alert into a test case for `kapacitor test`.",

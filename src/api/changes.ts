@@ -71,7 +71,6 @@ export type RestorePlan = Static<typeof RestorePlan>;
 
 const RESTORING = {
   access: "team",
-  hosts: "by-content",
   owner: "nobody",
   body: RestoreBody,
   response: RestorePlan,
@@ -118,7 +117,6 @@ export const endpoints = {
   "DELETE /changes/:id": {
     id: "eraseVersion",
     access: "admin",
-    hosts: "own",
     summary: "Erases the content of the version that a change has saved. The change stays listed.",
     query: query({
       before: flag("Erases the version before the change. This is the default for a deletion."),

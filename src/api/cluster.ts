@@ -3,7 +3,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { type Endpoints, flag, query } from "./endpoint.ts";
 import { Readiness } from "./readiness.ts";
-import { boolean, duration, integer, number, oneOf, string } from "./scalars.ts";
+import { boolean, duration, integer, number, oneOf, string, time } from "./scalars.ts";
 import { list, named, nullable, object, optional, options } from "./schema.ts";
 import { TaskStatus } from "./tasks.ts";
 
@@ -175,7 +175,6 @@ export const endpoints = {
   "POST /cluster/members": {
     id: "addMember",
     access: "api",
-    hosts: "own",
     summary:
       "Adds a member to the cluster, and responds once the new member has the status `alive`.",
     body: object({
@@ -191,7 +190,6 @@ export const endpoints = {
   "DELETE /cluster/members/:id": {
     id: "removeMember",
     access: "api",
-    hosts: "own",
     summary: "Removes a member from the cluster, whether or not it is running.",
     pattern: "/cluster/members/*",
     query: query({
@@ -203,30 +201,32 @@ export const endpoints = {
   "POST /cluster/key": {
     id: "encryptCluster",
     access: "api",
-    hosts: "own",
     summary: "Encrypts cluster traffic with a new generated key, which replaces any earlier one.",
     errors: [500],
   },
   "DELETE /cluster/key": {
     id: "decryptCluster",
     access: "api",
-    hosts: "own",
     summary: "Turns off the encryption of cluster traffic by discarding the generated key.",
     errors: [500],
   },
   "POST /cluster/tokens": {
     id: "createJoinToken",
     access: "api",
-    hosts: "own",
-    openFor: "first-join",
     summary:
       "Creates a single-use join token, which lets another member add this server to its cluster.",
     response: object({ token: string(), valid: duration() }),
   },
+  "POST /cluster/consent": {
+    id: "consentToJoin",
+    access: "operator",
+    summary:
+      "Lets any cluster add this server without a join token, for an hour after the first such request. It has no effect on a server that is in a cluster, has definitions from the API, or always needs a token.",
+    response: object({ until: optional(time("Omitted if the server needs a token.")) }),
+  },
   "POST /cluster/resume": {
     id: "resumeNotifications",
     access: "api",
-    hosts: "any",
     summary:
       "Resumes notifications on a server that was removed from its cluster. The server then sends them as a standalone server.",
   },

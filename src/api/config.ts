@@ -52,7 +52,6 @@ export const endpoints = {
   "GET /config": {
     id: "getConfig",
     access: "config_api",
-    hosts: "any",
     summary: "Shows every configuration section that can be changed through the API.",
     query: query({
       overrides: flag(
@@ -65,7 +64,6 @@ export const endpoints = {
   "GET /config/:section": {
     id: "getConfigSection",
     access: "config_api",
-    hosts: "any",
     summary: "Shows a configuration section.",
     pattern: "/config/*",
     response: ConfigSection,
@@ -74,7 +72,6 @@ export const endpoints = {
   "GET /config/:section/:element": {
     id: "getConfigElement",
     access: "config_api",
-    hosts: "any",
     summary:
       "Shows one entry (element) of a configuration section. For a section that cannot be repeated, such as `[smtp]`, leave the entry's name empty.",
     pattern: "/config/*",
@@ -84,14 +81,12 @@ export const endpoints = {
   "POST /config/:section": {
     id: "changeConfigSection",
     access: "config_api",
-    hosts: "by-content",
     summary: "Adds entries to a configuration section, or removes them.",
     ...change,
   },
   "POST /config/:section/:element": {
     id: "changeConfigElement",
     access: "config_api",
-    hosts: "by-content",
     summary: "Sets or deletes options in one entry of a configuration section.",
     ...change,
     examples: { body: { set: { channel: "#alerts" } } },
@@ -99,7 +94,6 @@ export const endpoints = {
   "GET /service-tests": {
     id: "listServiceTests",
     access: "api",
-    hosts: "any",
     summary: "Lists the services that can be tested, with the options of their tests.",
     query: query({ pattern }),
     response: object({ link: Link, services: list(ServiceTest) }),
@@ -108,7 +102,6 @@ export const endpoints = {
   "GET /service-tests/:name": {
     id: "getServiceTest",
     access: "api",
-    hosts: "any",
     summary: "Shows the options of a service's test.",
     pattern: "/service-tests/*",
     response: ServiceTest,
@@ -117,7 +110,6 @@ export const endpoints = {
   "POST /service-tests/:name": {
     id: "runServiceTest",
     access: "api",
-    hosts: "any",
     summary: "Tests a service. Omitted options use their defaults.",
     pattern: "/service-tests/*",
     body: nullable(options()),

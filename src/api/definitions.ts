@@ -216,7 +216,6 @@ export const endpoints = {
   "GET /definitions": {
     id: "exportDefinitions",
     access: "team",
-    hosts: "by-content",
     owner: "named-team",
     summary:
       "Returns a team's definitions, such as its tasks and rotas, grouped by kind. The response includes secrets.",
@@ -263,7 +262,6 @@ export const endpoints = {
   "POST /definitions/check": {
     id: "checkDefinitions",
     access: "api",
-    hosts: "any",
     summary: "Validates a set of related definitions, and lists those that would be rejected.",
     query: query({ force: flag("Accepts handlers whose services are not configured.") }),
     body: DefinitionSet,
@@ -273,7 +271,6 @@ export const endpoints = {
   "POST /definitions/plan": {
     id: "planDefinitions",
     access: "team",
-    hosts: "by-content",
     owner: "named-team",
     summary:
       "Compares the definitions in the request with those on the server, like `kapacitor diff`. The response lists what would change if you applied the request.",
@@ -302,7 +299,6 @@ export const endpoints = {
   "POST /definitions/apply": {
     id: "applyDefinitions",
     access: "team",
-    hosts: "by-content",
     owner: "named-team",
     summary:
       "Applies the definitions in the request, like `kapacitor apply`. Either all changes are made, or none are.",

@@ -159,7 +159,6 @@ export const endpoints = {
   "POST /alerts/topics/:topic/handlers": {
     id: "createHandler",
     access: "api",
-    hosts: "by-content",
     summary: "Creates a handler for a topic.",
     pattern: "/alerts/topics/*",
     query: force,
@@ -179,7 +178,6 @@ export const endpoints = {
   "PUT /alerts/topics/:topic/handlers/:id": {
     id: "replaceHandler",
     access: "api",
-    hosts: "by-content",
     summary: "Replaces a handler. Its ID may change.",
     pattern: "/alerts/topics/:topic/handlers/*",
     query: force,
@@ -190,7 +188,6 @@ export const endpoints = {
   "PATCH /alerts/topics/:topic/handlers/:id": {
     id: "patchHandler",
     access: "api",
-    hosts: "by-content",
     summary: "Updates a handler with a JSON Patch (RFC 6902).",
     pattern: "/alerts/topics/:topic/handlers/*",
     query: force,
@@ -202,7 +199,6 @@ export const endpoints = {
   "DELETE /alerts/topics/:topic/handlers/:id": {
     id: "deleteHandler",
     access: "api",
-    hosts: "any",
     summary: "Deletes a handler, if it exists.",
     pattern: "/alerts/topics/:topic/handlers/*",
     query: force,
@@ -219,7 +215,6 @@ export const endpoints = {
   "POST /alerts/tests": {
     id: "testHandler",
     access: "team",
-    hosts: "any",
     owner: "handler",
     summary: "Sends a test notification through a handler: a critical alert, then its recovery.",
     body: object(address),

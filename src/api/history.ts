@@ -149,7 +149,6 @@ export const endpoints = {
   "POST /alerts/marks": {
     id: "createMark",
     access: "api",
-    hosts: "any",
     summary:
       "Creates a mark, which is an annotation in the alert history. If authentication is enabled, the authenticated user is recorded as its author.",
     body: object({ text: string(), time: maybe(time("Default: now.")), user: maybe(string()) }),
@@ -160,7 +159,6 @@ export const endpoints = {
   "DELETE /alerts/marks/:id": {
     id: "deleteMark",
     access: "api",
-    hosts: "any",
     summary: "Removes a mark (an annotation) from the alert history.",
     errors: [404],
   },

@@ -100,7 +100,6 @@ export const endpoints = {
   "POST /alerts/incident/notes": {
     id: "addIncidentNote",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary:
       "Adds a note to the incident that an alert belongs to. The note is stored as a mark (an annotation) in the alert history.",

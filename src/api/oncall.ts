@@ -293,7 +293,6 @@ export const endpoints = {
   "POST /oncall/swaps": {
     id: "createSwap",
     access: "oncall",
-    hosts: "any",
     owner: "new-swap",
     summary:
       "Assigns all or part of a shift to another person. If the shift is in progress, that person must accept the swap.",
@@ -304,7 +303,6 @@ export const endpoints = {
   "POST /oncall/swaps/:id/accept": {
     id: "acceptSwap",
     access: "oncall",
-    hosts: "any",
     owner: "swap-request",
     summary: "Accepts a swap that a colleague has requested.",
     response: SwapResult,
@@ -313,7 +311,6 @@ export const endpoints = {
   "DELETE /oncall/swaps/:id": {
     id: "cancelSwap",
     access: "oncall",
-    hosts: "any",
     owner: "swap",
     summary: "Cancels a swap.",
     errors: [404],
@@ -321,7 +318,6 @@ export const endpoints = {
   "POST /oncall/pages": {
     id: "pagePerson",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary:
       "Raises a critical alert to page someone. You can page a person, a rota, or the people in a receiver's escalation steps.",
@@ -345,7 +341,6 @@ export const endpoints = {
   "PUT /people/:id": {
     id: "savePerson",
     access: "api",
-    hosts: "by-content",
     summary: "Creates or replaces a person.",
     body: PersonBody,
     response: Person,
@@ -354,7 +349,6 @@ export const endpoints = {
   "PATCH /people/:id": {
     id: "updatePerson",
     access: "oncall",
-    hosts: "by-content",
     owner: "person",
     summary:
       "Changes a person's time off and contact methods. Users with only the `respond` permission cannot change other people.",
@@ -366,7 +360,6 @@ export const endpoints = {
   "GET /oncall/contact-services": {
     id: "listContactServices",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary: "Lists the configured services that people can add to their own contact methods.",
     response: object({
@@ -384,7 +377,6 @@ export const endpoints = {
   "POST /people/:id/tests": {
     id: "testContactMethod",
     access: "respond",
-    hosts: "any",
     owner: "person",
     summary:
       "Sends a test notification through a contact method. Users with only the `respond` permission cannot test other people's contact methods.",
@@ -398,7 +390,6 @@ export const endpoints = {
   "GET /people/:id/calendar": {
     id: "getPersonalCalendar",
     access: "respond",
-    hosts: "any",
     owner: "self",
     summary: "Returns one of your own calendar URLs.",
     query: calendarQuery,
@@ -408,7 +399,6 @@ export const endpoints = {
   "POST /people/:id/calendar": {
     id: "renewPersonalCalendar",
     access: "respond",
-    hosts: "any",
     owner: "self",
     summary: "Creates or replaces one of your own calendar URLs. The URL works without signing in.",
     query: calendarQuery,
@@ -418,7 +408,6 @@ export const endpoints = {
   "DELETE /people/:id/calendar": {
     id: "revokePersonalCalendar",
     access: "respond",
-    hosts: "any",
     owner: "self",
     summary: "Revokes one of your own calendar URLs.",
     query: calendarQuery,
@@ -427,7 +416,6 @@ export const endpoints = {
   "GET /people/:id/steps": {
     id: "listStepsOfPerson",
     access: "api",
-    hosts: "any",
     summary:
       "Lists the receivers and handlers whose escalation steps include this person. You must remove the person from these steps before you can delete the person.",
     response: object({
@@ -448,7 +436,6 @@ export const endpoints = {
   "DELETE /people/:id": {
     id: "deletePerson",
     access: "api",
-    hosts: "any",
     summary: "Deletes a person.",
     errors: [404],
     statuses: { 409: "The person is in a rota." },
@@ -471,7 +458,6 @@ export const endpoints = {
   "PUT /rotas/:id": {
     id: "saveRota",
     access: "api",
-    hosts: "by-content",
     summary:
       "Creates or replaces a rota. If you omit `start`, the person who is on call keeps the current shift.",
     body: RotaBody,
@@ -481,7 +467,6 @@ export const endpoints = {
   "DELETE /rotas/:id": {
     id: "deleteRota",
     access: "api",
-    hosts: "any",
     summary: "Deletes a rota.",
     errors: [404],
     statuses: {
@@ -491,7 +476,6 @@ export const endpoints = {
   "POST /rotas/preview": {
     id: "previewRota",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary: "Previews the shifts of a rota without storing it.",
     query: query(range),
@@ -502,7 +486,6 @@ export const endpoints = {
   "POST /rotas/:id/rehearse": {
     id: "testRota",
     access: "team",
-    hosts: "any",
     owner: "rota",
     summary:
       "Sends a test notification to everyone in a rota. The test also goes to the people who cover the rota's off-hours, and to the people in its escalation steps.",
@@ -520,7 +503,6 @@ export const endpoints = {
   "GET /rotas/:id/calendar": {
     id: "getCalendar",
     access: "api",
-    hosts: "any",
     summary: "Returns the URL of a rota's calendar.",
     response: CalendarAddress,
     errors: [404],
@@ -528,7 +510,6 @@ export const endpoints = {
   "POST /rotas/:id/calendar": {
     id: "renewCalendar",
     access: "api",
-    hosts: "any",
     summary: "Creates or replaces the URL of a rota's calendar. The URL works without signing in.",
     response: CalendarAddress,
     errors: [404, 503],
@@ -536,7 +517,6 @@ export const endpoints = {
   "DELETE /rotas/:id/calendar": {
     id: "revokeCalendar",
     access: "api",
-    hosts: "any",
     summary: "Revokes the URL of a rota's calendar.",
     errors: [404],
   },

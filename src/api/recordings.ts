@@ -89,7 +89,6 @@ export const endpoints = {
   "POST /recordings/stream": {
     id: "recordStream",
     access: "api",
-    hosts: "any",
     summary:
       "Records the input of a stream task. The recording ends when a point arrives whose timestamp is later than `stop`.",
     body: object({ id, task, stop: range.stop }),
@@ -98,7 +97,6 @@ export const endpoints = {
   "POST /recordings/batch": {
     id: "recordBatch",
     access: "api",
-    hosts: "any",
     summary: "Records the query results of a batch task for a past time range.",
     body: object({ id, task, ...range }),
     ...started(Recording),
@@ -106,7 +104,6 @@ export const endpoints = {
   "POST /recordings/query": {
     id: "recordQuery",
     access: "api",
-    hosts: "any",
     summary: "Records the result of a query.",
     body: object({ id, ...source, type }),
     response: Recording,
@@ -125,7 +122,6 @@ export const endpoints = {
   "DELETE /recordings/:id": {
     id: "deleteRecording",
     access: "api",
-    hosts: "any",
     summary: "Deletes a recording with its file, if it exists.",
     pattern: "/recordings/*",
     errors: [400],
@@ -142,7 +138,6 @@ export const endpoints = {
   "POST /replays": {
     id: "replayRecording",
     access: "api",
-    hosts: "any",
     summary: "Replays a recording to a task.",
     body: object({ id, task, recording: maybe(string()), ...pace }),
     ...started(Replay),
@@ -150,7 +145,6 @@ export const endpoints = {
   "POST /replays/batch": {
     id: "replayBatch",
     access: "api",
-    hosts: "any",
     summary: "Runs a batch task's queries for a past time range and replays the results.",
     body: object({ id, task, ...range, ...pace }),
     ...started(Replay),
@@ -158,7 +152,6 @@ export const endpoints = {
   "POST /replays/query": {
     id: "replayQuery",
     access: "api",
-    hosts: "any",
     summary: "Replays the result of a query to a task.",
     body: object({ id, task, ...source, ...pace }),
     ...started(Replay),
@@ -175,7 +168,6 @@ export const endpoints = {
   "DELETE /replays/:id": {
     id: "deleteReplay",
     access: "api",
-    hosts: "any",
     summary:
       "Removes a replay from the list, if it exists. This does not stop a replay that is running.",
     pattern: "/replays/*",

@@ -154,7 +154,6 @@ export const endpoints = {
   "GET /alerts/routes/export": {
     id: "exportRouteFile",
     access: "team",
-    hosts: "any",
     owner: "named-team",
     summary:
       "Returns the text of one alertmanager.yml. Each secret is replaced with a reference to its stored value.",
@@ -183,7 +182,6 @@ export const endpoints = {
   "PATCH /alerts/routes/file": {
     id: "editRouteFile",
     access: "team",
-    hosts: "by-content",
     owner: "named-team",
     summary:
       "Changes a route or a receiver in alertmanager.yml. If the file does not exist yet, adding a receiver creates it.",
@@ -194,7 +192,6 @@ export const endpoints = {
   "POST /alerts/routes/preview": {
     id: "previewRouteEdit",
     access: "team",
-    hosts: "by-content",
     owner: "named-team",
     summary:
       "Validates an edit to alertmanager.yml, and lists the firing alerts that would go to different receivers.",
@@ -206,7 +203,6 @@ export const endpoints = {
   "POST /alerts/routes/tests": {
     id: "testReceiver",
     access: "team",
-    hosts: "any",
     owner: "named-team",
     summary: "Sends a test to each integration of a receiver, and to whoever is on call.",
     body: object({ team: optional(TEAM), name: string() }),

@@ -92,7 +92,6 @@ export const endpoints = {
   "POST /rule-form": {
     id: "previewRuleForm",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary:
       "Generates a script or a Prometheus rule from the values of the web UI's rule form. Missing values are filled in with defaults.",
@@ -103,7 +102,6 @@ export const endpoints = {
   "GET /rule-files": {
     id: "findRuleFile",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary:
       "Returns the Prometheus rule file that a task came from. Kapacitor reconstructs the file from the tasks of its rules.",
@@ -139,7 +137,6 @@ export const endpoints = {
   "POST /rule-files/vet": {
     id: "vetRuleFile",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary: "Checks a Prometheus rule file, and converts its alerting rules to scripts.",
     query: query(WITH_FORM),
@@ -150,7 +147,6 @@ export const endpoints = {
   "POST /rule-files/summary": {
     id: "previewSummary",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary: "Renders a template with `$labels` and `$value` for one sample.",
     body: object({

@@ -113,7 +113,6 @@ export const endpoints = {
   "POST /scripts/recipients": {
     id: "listScriptRecipients",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary:
       "Lists who would be notified of a script's alerts, based on the labels that the script sets.",
@@ -143,7 +142,6 @@ export const endpoints = {
   "POST /scripts/advise": {
     id: "adviseOnScript",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary: "Checks a script against the data that this member has received.",
     query: query({
@@ -171,7 +169,6 @@ export const endpoints = {
   "POST /scripts/vet": {
     id: "vetScript",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary: "Checks a script for errors, like `kapacitor vet`.",
     query: query({
@@ -187,7 +184,6 @@ export const endpoints = {
   "POST /scripts/format": {
     id: "formatScript",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary: "Formats a script, like `kapacitor fmt`.",
     body: Script,
@@ -216,7 +212,6 @@ export const endpoints = {
   "GET /measurements/values": {
     id: "listFieldValues",
     access: "team",
-    hosts: "any",
     owner: "nobody",
     summary:
       "Returns the recent values of a field. After the request, the server keeps collecting the field's values for two minutes, so that later requests can return them.",

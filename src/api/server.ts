@@ -56,12 +56,11 @@ export const endpoints = {
     ...PING_RULES.HEAD,
     summary: "Checks that the server is up. It needs no credentials.",
   },
-  "GET /logs/live": { id: "streamLogs", access: "api", hosts: "any", ...logs },
-  "GET /logs": { id: "streamLogsPreview", access: "api", hosts: "any", previewOnly: true, ...logs },
+  "GET /logs/live": { id: "streamLogs", access: "api", ...logs },
+  "GET /logs": { id: "streamLogsPreview", access: "api", previewOnly: true, ...logs },
   "POST /loglevel": {
     id: "setLogLevel",
     access: "api",
-    hosts: "any",
     summary: "Sets the log level until the next restart.",
     body: object({
       level: string(
@@ -73,6 +72,7 @@ export const endpoints = {
   "GET /metrics": {
     id: "getMetrics",
     access: "read",
+    allowsAnonymous: true,
     atRoot: true,
     summary: "Returns the server's metrics in the Prometheus or OpenMetrics text format.",
     produces: ["text/plain", "application/openmetrics-text"],
@@ -88,7 +88,6 @@ export const endpoints = {
   "GET /debug/pprof/profile": {
     id: "profileCpu",
     access: "api",
-    hosts: "any",
     openFor: "profiling",
     summary: "Records a CPU profile.",
     query: query({
@@ -105,7 +104,6 @@ export const endpoints = {
   "GET /debug/pprof/heap": {
     id: "profileHeap",
     access: "api",
-    hosts: "any",
     openFor: "profiling",
     adminQuery: ["format", "heapsnapshot"],
     summary: "Shows how many objects of each type are on the heap.",
@@ -124,14 +122,12 @@ export const endpoints = {
   "GET /debug/pprof/cmdline": {
     id: "getCommandLine",
     access: "api",
-    hosts: "any",
     summary: "Shows the command line, with arguments separated by NUL bytes.",
     produces: ["text/plain"],
   },
   "GET /debug/pprof/symbol": {
     id: "getSymbols",
     access: "api",
-    hosts: "any",
     openFor: "profiling",
     summary:
       "Exists for compatibility with pprof, and always reports that there are no symbols to look up.",
@@ -140,7 +136,6 @@ export const endpoints = {
   "GET /debug/pprof/:name": {
     id: "listProfiles",
     access: "api",
-    hosts: "any",
     openFor: "profiling",
     summary: "Lists the available profiles if the path contains no profile name.",
     pattern: "/debug/pprof/*",
@@ -151,21 +146,18 @@ export const endpoints = {
   "GET /storage/backup": {
     id: "backUp",
     access: "admin",
-    hosts: "own",
     summary: "Downloads a consistent copy of the database.",
     produces: ["application/octet-stream"],
   },
   "GET /storage/stores": {
     id: "listStores",
     access: "api",
-    hosts: "any",
     summary: "Lists the stores that make up the server's database.",
     response: object({ link: Link, storage: list(object({ link: Link, name: string() })) }),
   },
   "POST /storage/stores/:name": {
     id: "rebuildStore",
     access: "api",
-    hosts: "any",
     summary: "Accepted for compatibility. Indexes never need rebuilding, so this does nothing.",
     pattern: "/storage/stores/*",
     body: object({ action: string("rebuild") }),
@@ -174,7 +166,6 @@ export const endpoints = {
   "POST /sideload/reload": {
     id: "reloadSideloads",
     access: "api",
-    hosts: "any",
     summary:
       "Reloads the files and URLs that `sideload` nodes read. If one cannot be read, its previous values stay in use.",
     errors: [500],
@@ -182,7 +173,6 @@ export const endpoints = {
   "POST /subscriptions": {
     id: "linkSubscriptions",
     access: "api",
-    hosts: "any",
     summary: "Creates missing InfluxDB subscriptions and drops old ones.",
     errors: [500],
   },

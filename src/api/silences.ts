@@ -161,7 +161,6 @@ export const endpoints = {
   "POST /alerts/silences": {
     id: "createSilence",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary: "Creates a silence with either an end time or a duration.",
     body: SilenceBody,
@@ -181,7 +180,6 @@ export const endpoints = {
   "PATCH /alerts/silences/:id": {
     id: "extendSilence",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary: "Changes the end of a silence that has not expired. It keeps its ID and its author.",
     query: CHANGE_QUERY,
@@ -197,7 +195,6 @@ export const endpoints = {
   "DELETE /alerts/silences/:id": {
     id: "expireSilence",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary: "Expires a silence. It stays in the list with the status expired.",
     query: CHANGE_QUERY,
@@ -220,7 +217,6 @@ export const endpoints = {
   "PUT /silences/plans/:id": {
     id: "saveRecurringSilence",
     access: "api",
-    hosts: "any",
     summary: "Creates or replaces a recurring silence.",
     body: RecurringSilenceBody,
     response: RecurringSilence,
@@ -229,7 +225,6 @@ export const endpoints = {
   "DELETE /silences/plans/:id": {
     id: "deleteRecurringSilence",
     access: "api",
-    hosts: "any",
     summary: "Deletes a recurring silence, and expires the silences that were created from it.",
     errors: [404],
   },

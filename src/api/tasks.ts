@@ -169,7 +169,6 @@ export const endpoints = {
   "POST /tasks": {
     id: "createTask",
     access: "api",
-    hosts: "by-content",
     summary: "Defines a task.",
     query: query({ force }),
     body: TaskBody,
@@ -203,7 +202,6 @@ export const endpoints = {
   "PATCH /tasks/:id": {
     id: "updateTask",
     access: "api",
-    hosts: "by-content",
     summary: "Updates a task. Omitted or empty properties are left unchanged.",
     pattern: "/tasks/*",
     query: query({
@@ -224,7 +222,6 @@ export const endpoints = {
   "DELETE /tasks/:id": {
     id: "deleteTask",
     access: "api",
-    hosts: "any",
     summary: "Stops and deletes a task, if it exists.",
     pattern: "/tasks/*",
     errors: [400],
@@ -232,7 +229,6 @@ export const endpoints = {
   "POST /tasks/:id/reset": {
     id: "resetTask",
     access: "api",
-    hosts: "any",
     summary:
       "Clears a task's windows, durations and other state on all members. Firing alerts stay until new data resolves them.",
     errors: [404],
@@ -258,7 +254,6 @@ export const endpoints = {
   "POST /templates": {
     id: "createTemplate",
     access: "api",
-    hosts: "by-content",
     summary: "Defines a template.",
     body: TemplateBody,
     response: Template,
@@ -276,7 +271,6 @@ export const endpoints = {
   "PATCH /templates/:id": {
     id: "updateTemplate",
     access: "api",
-    hosts: "by-content",
     summary:
       "Updates a template, and restarts the running tasks that use it. If one of these tasks fails to start, nothing is changed.",
     pattern: "/templates/*",
@@ -287,7 +281,6 @@ export const endpoints = {
   "DELETE /templates/:id": {
     id: "deleteTemplate",
     access: "api",
-    hosts: "any",
     summary: "Deletes a template, if it exists. Its tasks keep running.",
     pattern: "/templates/*",
     errors: [400],

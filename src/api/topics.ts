@@ -265,7 +265,6 @@ export const endpoints = {
   "DELETE /alerts/topics/:topic": {
     id: "deleteTopic",
     access: "api",
-    hosts: "any",
     summary: "Deletes a topic's events, and keeps its handlers.",
     pattern: "/alerts/topics/*",
     errors: [400],

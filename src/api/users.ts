@@ -31,7 +31,10 @@ export type UserBody = Static<typeof UserBody>;
 export const Session = named("Session", {
   name: string("The name of the current user. It is empty if nobody is signed in."),
   ...rights,
-  authentication: boolean("True if the server requires credentials."),
+  authentication: boolean("False if the client is anonymous, and `anonymous-access` admits it."),
+  operator: optional(
+    object({ "needs-admin": boolean("True until the first administrator is created.") }),
+  ),
   source: optional(
     oneOf(["oidc", "proxy"], "How the user signed in. Present only for single sign-on users."),
   ),
@@ -60,7 +63,7 @@ const token = {
   name: string(),
   permissions: list(string()),
   "created-by": string(
-    "The administrator who owns the token. Empty if authentication was disabled.",
+    "The administrator who owns the token. Empty if the operator or an anonymous client created it.",
   ),
   created: time(),
   expires: optional(
@@ -103,8 +106,7 @@ export const endpoints = {
   "GET /users": {
     id: "listUsers",
     access: "api",
-    hosts: "any",
-    summary: "Lists users by name. All user operations respond with 501 if [auth] is not enabled.",
+    summary: "Lists users by name.",
     query: query(PAGING),
     response: object({ users: list(ListedUser) }),
     errors: [400],
@@ -112,8 +114,6 @@ export const endpoints = {
   "POST /users": {
     id: "createUser",
     access: "admin",
-    hosts: "own",
-    openFor: "first-user",
     summary: "Creates a user.",
     body: UserBody,
     response: User,
@@ -122,7 +122,6 @@ export const endpoints = {
   "GET /users/:name": {
     id: "getUser",
     access: "api",
-    hosts: "any",
     summary: "Shows a user.",
     pattern: "/users/*",
     response: User,
@@ -131,7 +130,6 @@ export const endpoints = {
   "PATCH /users/:name": {
     id: "updateUser",
     access: "admin",
-    hosts: "own",
     summary: "Updates a user. Omitted properties are left unchanged.",
     pattern: "/users/*",
     body: UserBody,
@@ -141,7 +139,6 @@ export const endpoints = {
   "DELETE /users/:name": {
     id: "deleteUser",
     access: "admin",
-    hosts: "own",
     summary:
       "Deletes a user, if it exists, and revokes its API tokens. Deleting a single sign-on user, such as oidc:eva, signs that user out.",
     pattern: "/users/*",
@@ -155,7 +152,6 @@ export const endpoints = {
   "POST /users/share": {
     id: "shareUsers",
     access: "admin",
-    hosts: "own",
     summary:
       "Turns this member's local users into cluster-wide users. The users and their API tokens are then valid on all members. Existing users with the same names are replaced.",
     body: object({ names: list(string()) }),
@@ -165,7 +161,6 @@ export const endpoints = {
   "GET /accounts": {
     id: "listAccounts",
     access: "admin",
-    hosts: "any",
     summary:
       "Lists the users that have a password, and the known single sign-on users. Each entry shows the on-call person that the user is linked to.",
     response: object({ accounts: list(Account) }),
@@ -173,7 +168,6 @@ export const endpoints = {
   "PATCH /accounts/:name": {
     id: "linkAccount",
     access: "admin",
-    hosts: "own",
     summary: "Links a user account to a person in the on-call schedules.",
     body: object({
       person: string(
@@ -185,14 +179,12 @@ export const endpoints = {
   "GET /tokens": {
     id: "listTokens",
     access: "admin",
-    hosts: "any",
     summary: "Lists API tokens by name. Only administrators can manage tokens.",
     response: object({ tokens: list(ApiToken) }),
   },
   "POST /tokens": {
     id: "createToken",
     access: "admin",
-    hosts: "own",
     summary: "Creates an API token.",
     body: ApiTokenBody,
     response: NewApiToken,
@@ -201,7 +193,6 @@ export const endpoints = {
   "DELETE /tokens/:id": {
     id: "revokeToken",
     access: "admin",
-    hosts: "own",
     summary: "Revokes an API token.",
     errors: [403, 404],
   },
@@ -218,7 +209,21 @@ export const endpoints = {
     body: object({ name: string(), password: string() }),
     response: Session,
     errors: [400, 401],
-    statuses: { 501: "There are no users." },
+  },
+  "POST /sessions/links": {
+    id: "createSignInLink",
+    access: "operator",
+    summary:
+      "Creates the secret of a sign-in link, which works once, within ten minutes. The link is the web UI's URL with the fragment #sign-in?secret=SECRET.",
+    response: object({ secret: string(), "public-url": optional(string()) }),
+  },
+  "POST /owner-sessions": {
+    id: "openSignInLink",
+    access: "public",
+    summary: "Signs in to the web UI as the operator, and sets the session cookie.",
+    body: object({ secret: string("The secret of a sign-in link.") }),
+    response: Session,
+    errors: [400, 403],
   },
   "DELETE /sessions": {
     id: "signOut",
@@ -228,12 +233,10 @@ export const endpoints = {
   "PUT /sessions/password": {
     id: "changePassword",
     access: "respond",
-    hosts: "any",
     owner: "nobody",
     summary: "Changes the current user's password, and ends all their sessions.",
     body: object({ current: string(), password: string() }),
     errors: [400, 403],
-    statuses: { 501: "There are no users." },
   },
   "GET /sessions/oidc": {
     id: "startSignOn",

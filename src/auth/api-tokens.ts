@@ -33,6 +33,10 @@ export function isApiToken(text: string): boolean {
   return TOKEN.test(text);
 }
 
+export function newApiToken(random: Random): string {
+  return PREFIX + randomToken(random);
+}
+
 const USER_PREFIX = "token:";
 
 /** The name under which a token appears in logs and acknowledgements. No user has a colon. */
@@ -106,9 +110,7 @@ export class ApiTokens {
     if (this.table.size >= API_TOKENS_MAX)
       throw invalid(`too many tokens, the limit is ${API_TOKENS_MAX}`);
     const { random } = this.#deps;
-    const token = isAddress
-      ? emailTokenOf(random.bytes(EMAIL_TOKEN_BYTES))
-      : PREFIX + randomToken(random);
+    const token = isAddress ? emailTokenOf(random.bytes(EMAIL_TOKEN_BYTES)) : newApiToken(random);
     const hash = hashOf(token);
     const expiry = expiresMs === undefined ? {} : { expiresMs };
     const id = hash.slice(0, ID_LENGTH);

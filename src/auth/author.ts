@@ -2,7 +2,7 @@
 
 import type { OncallFeature } from "#oncall/feature.ts";
 import type { Identity } from "./accounts.ts";
-import type { Principal } from "./permissions.ts";
+import { isIdentified, type Principal } from "./permissions.ts";
 import type { UserService } from "./user-service.ts";
 
 interface Directory extends Pick<OncallFeature, "oncall"> {
@@ -12,6 +12,11 @@ interface Directory extends Pick<OncallFeature, "oncall"> {
 /** The name under which the user's acknowledgements, silences and swaps are recorded. */
 export function authorOf(user: Principal, services: Directory): string {
   return personOf(user, services) ?? user.name;
+}
+
+/** Returns `undefined` for a client that may state its own name. */
+export function verifiedAuthor(user: Principal, services: Directory): string | undefined {
+  return isIdentified(user) ? authorOf(user, services) : undefined;
 }
 
 /**

@@ -82,8 +82,8 @@ export interface Principal {
   readonly name: string;
   readonly isAdmin: boolean;
   readonly permissions: readonly Permission[];
-  /** Set without authentication for a request from another host. See `teams/host-limits.ts`. */
-  readonly isOtherHost?: true;
+  /** Set for the server's owner, who has the operator token or has opened a sign-in link. */
+  readonly operator?: "token" | "session";
   /** Set if the member shares users with others, but this account is valid only here. */
   readonly isLocal?: true;
   /** Set for a single sign-on user. See `external-users.ts`. */
@@ -109,9 +109,21 @@ function isDatabaseWrite(word: string): word is DatabaseWrite {
   return word.startsWith(WRITE_ONE) && word.length > WRITE_ONE.length;
 }
 
-/** The principal used when authentication is disabled. */
 export function administrator(name: string): Principal {
   return { name, isAdmin: true, permissions: [] };
+}
+
+/** The name of every client that has not signed in. */
+export const ANONYMOUS_NAME = "-";
+export const OPERATOR_NAME = "operator";
+
+export function operatorWith(operator: NonNullable<Principal["operator"]>): Principal {
+  return { ...administrator(OPERATOR_NAME), operator };
+}
+
+/** False for anonymous clients and the operator, whose credentials do not say who they are. */
+export function isIdentified({ name, operator }: Principal): boolean {
+  return name !== ANONYMOUS_NAME && name !== "" && operator === undefined;
 }
 
 /**
@@ -136,7 +148,8 @@ export function canSeeSecrets({ isAdmin, permissions }: Principal): boolean {
   return isAdmin || permissions.includes("api") || permissions.includes("all");
 }
 
-export function isAllowed({ isAdmin, permissions }: Principal, access: Access): boolean {
+export function isAllowed({ isAdmin, operator, permissions }: Principal, access: Access): boolean {
+  if (access === "operator") return operator === "token";
   if (isAdmin || access === "public" || access === "session") return true;
   return access !== "admin" && permissions.some((permission) => grants(permission, access));
 }

@@ -15,7 +15,7 @@ const USER = { name: Text, isAdmin: Type.Boolean(), permissions: listOf(Text), h
 const User = Type.Object(USER);
 export type StoredUser = Readonly<Static<typeof User>>;
 
-/** Without the last administrator, anybody on the server's host could create a new one. */
+/** Without its users, a server with `auth-enabled` would accept writes under any name. */
 export const userKind = {
   ...jsonCodec("users", openObject({ ...USER, ...COPY })),
   isRequired: true,
@@ -34,7 +34,7 @@ const TOKEN = {
   hash: Text,
   name: Text,
   permissions: listOf(Text),
-  /** The administrator who created the token. Empty if authentication was disabled. */
+  /** The administrator who created the token. Empty if the operator or an anonymous client did. */
   owner: Text,
   createdMs: Type.Number(),
   expiresMs: Type.Optional(Type.Number()),
@@ -51,8 +51,11 @@ export const clusterTokens = sharedRecord<StoredToken>({
 });
 
 const Subject = Type.Union([
-  /** A stored user. `credential` is a digest of the password hash, to detect a password change. */
-  Type.Object({ name: Text, credential: Text }),
+  /**
+   * A stored user. `credential` is a digest of the password hash, to detect a password change.
+   * The owner's sessions and links have a fixed `credential`, and expire. See `owner-sessions.ts`.
+   */
+  Type.Object({ name: Text, credential: Text, expiresMs: Type.Optional(Type.Number()) }),
   /**
    * A user of the OpenID Connect provider `issuer`. Permissions follow from `groups` on each request,
    * so that a changed configuration applies to open sessions.

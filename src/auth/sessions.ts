@@ -86,7 +86,7 @@ export class Sessions {
     );
     return [...(shared ?? []), ...local]
       .map(({ subject }) => subject)
-      .filter((subject) => !("issuer" in subject) || subject.expiresMs > nowMs);
+      .filter(({ expiresMs = Infinity }) => expiresMs > nowMs);
   }
 
   /** Rejects with `StorageError`. */

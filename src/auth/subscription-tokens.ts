@@ -32,10 +32,6 @@ export class SubscriptionTokenStore {
     this.#tokens = new Map(store.table(subscriptionTokenKind).entries());
   }
 
-  get isEmpty(): boolean {
-    return this.#tokens.size === 0;
-  }
-
   list(): readonly string[] {
     return [...this.#tokens.keys()];
   }

@@ -137,7 +137,7 @@ async function checked(
   const { transactions } = services;
   if (entry.kind === "override") {
     const save = async (origin: Origin): Promise<void> => {
-      await saveOverride(before?.body, after?.body, user, services);
+      await saveOverride(before?.body, after?.body, services);
       const saved = await KIND_HISTORY.override.read(entry.key, services);
       await transactions.services.changeLog.record(origin, [{ ...entry, before, after: saved }]);
     };
@@ -166,7 +166,6 @@ async function checked(
 async function saveOverride(
   before: JsonRecord | undefined,
   after: JsonRecord | undefined,
-  user: Principal,
   { config, sharedOverrides }: Uses,
 ): Promise<void> {
   const one = after ?? before ?? {};
@@ -181,7 +180,6 @@ async function saveOverride(
   const target = {
     section,
     element: isListEdit ? undefined : element,
-    isFromOtherHost: user.isOtherHost === true,
   };
   const outcome = await (sharedOverrides ?? config).update(target, action);
   if (outcome.kind !== "done") throw (outcome.kind === "refused" ? invalid : failed)(outcome.error);

@@ -6,7 +6,6 @@
  */
 
 import { type Sealed, shortHash } from "#apply/history/entry.ts";
-import { ADDRESS_KEY } from "#config/overrides/host-uses.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import { MASK } from "#lib/http/redact-url.ts";
 import { mapStrings } from "#lib/map-strings.ts";
@@ -137,6 +136,9 @@ export function fill(masked: JsonRecord, texts: readonly (string | undefined)[])
 }
 
 const ADDRESS_OPTION = /^kind$|url|host|port|addr|server|broker|endpoint|workspace/i;
+const ADDRESS_KEY =
+  /^(urls?|brokers|host|port|addr|address|scheme|dns-suffix|discoverer-.*|(api-)?servers|(.*-)?endpoint|(.*[-_.])?(token|proxy|channel|remote-write|recovery)[-_]url)$/;
+
 const isAddress = (key: string): boolean => ADDRESS_OPTION.test(key) || ADDRESS_KEY.test(key);
 const ADDRESS_IN_SCRIPT = /'\w+:\/\/[^/?']*|\.(?:endpoint|workspace)\([^)]*/g;
 

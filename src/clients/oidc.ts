@@ -66,8 +66,11 @@ export class OidcClient {
     this.#clock = clock;
   }
 
-  /** `secret` is random, and only the browser that signs in may keep it. Throws `OidcError`. */
-  async authorizationUrl(secret: string): Promise<string> {
+  /**
+   * `secret` is random, and only the browser that signs in may keep it. With `asksAgain`, the
+   * provider must not reuse its own session. Throws `OidcError`.
+   */
+  async authorizationUrl(secret: string, asksAgain = false): Promise<string> {
     const { state, nonce, verifier } = checksOf(secret);
     return this.#withProvider(async (library, provider) => {
       const parameters = {
@@ -77,6 +80,8 @@ export class OidcClient {
         nonce,
         code_challenge: await library.calculatePKCECodeChallenge(verifier),
         code_challenge_method: "S256",
+        // Providers differ in which of the two they obey.
+        ...(asksAgain && { prompt: "login", max_age: "0" }),
       };
       return library.buildAuthorizationUrl(provider, parameters).href;
     });

@@ -14,6 +14,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { AutoJoin } from "./auto-join/auto-join.ts";
 import { advertisedRoles, type ClusterOptions, swimOptions } from "./cluster-options.ts";
 import { ConnectivityCheck } from "./connectivity-check.ts";
+import type { JoinDeps } from "./join.ts";
 import { Join } from "./join.ts";
 import { EncryptedOffers } from "./keys/encrypted-offers.ts";
 import { KeyChanges } from "./keys/key-changes.ts";
@@ -28,6 +29,7 @@ import { splitHostPort } from "./messages/ip.ts";
 import { DEAD, REMOVED } from "./messages/message.ts";
 import { OwnAddress } from "./own-address.ts";
 import type { ClusterView, MemberId, Membership, Rpc } from "./ports.ts";
+import { isUpgraded } from "./protocol.ts";
 import type { Action, PathOutcome } from "./swim/io.ts";
 import type { KeyReport } from "./swim/packets/key-ring.ts";
 import { encodeSnapshot } from "./swim/snapshot.ts";
@@ -57,7 +59,7 @@ export interface ClusterSetup extends SwimSetup {
    * Returns the reason for rejecting a join offer with this token, or `undefined` to accept it. By
    * default, all offers are accepted.
    */
-  readonly rejectJoin?: (token: string | undefined, clusterId: string) => string | undefined;
+  readonly rejectJoin?: JoinDeps["rejectJoin"];
   /**
    * Returns a reason not to add the server at the address. It runs before the offer, because a
    * server that has joined stops sending notifications when it is removed again.
@@ -289,7 +291,16 @@ export class Cluster implements Membership {
       onCaughtUp: (member) => this.#driver.input({ kind: "sync", with: member }),
     });
     const isForgotten = (member: MemberId): boolean => this.#forgotten.has(member);
-    this.#keyChanges = new KeyChanges({ swim, clock, random, log, keys, sync, isForgotten });
+    this.#keyChanges = new KeyChanges({
+      swim,
+      clock,
+      random,
+      log,
+      keys,
+      sync,
+      isForgotten,
+      isUpgraded: () => isUpgraded(this.view()),
+    });
     const offers = new EncryptedOffers({ swim, rpc, keys, sync, findToken });
     const join = new Join({
       offers,
@@ -305,7 +316,7 @@ export class Cluster implements Membership {
       clusterIdChanged: () => this.#clusterIdChanged(),
       caughtUp: async (member) => this.#setup.caughtUp?.(member),
       handOver: (why) => this.#handOver(why),
-      rejectJoin: (token, clusterId) => this.#setup.rejectJoin?.(token, clusterId),
+      rejectJoin: (...offer) => this.#setup.rejectJoin?.(...offer),
       rejectMember: async (address) => this.#setup.rejectMember?.(address),
     });
     this.#join = join;

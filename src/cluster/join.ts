@@ -50,6 +50,7 @@ const REMOVED_MEANWHILE = "this member was removed meanwhile";
 export type OfferHandler = (
   payload: unknown,
   prepare?: (clusterId: string) => Promise<string | undefined>,
+  keyProofs?: readonly string[],
 ) => Promise<JoinResponse>;
 
 export interface AddOptions {
@@ -89,7 +90,11 @@ export interface JoinDeps {
   /** Hands off pending work, with a timeout. Never rejects. */
   handOver(why: "leaving" | "removed"): Promise<void>;
   /** See `ClusterSetup.rejectJoin`. */
-  rejectJoin(token: string | undefined, clusterId: string): string | undefined;
+  rejectJoin(
+    token: string | undefined,
+    clusterId: string,
+    keyProofs: readonly string[],
+  ): string | undefined;
   /** See `ClusterSetup.rejectMember`. */
   rejectMember(rpcAddress: string): Promise<string | undefined>;
 }
@@ -109,7 +114,7 @@ export class Join {
   constructor(deps: JoinDeps) {
     this.#deps = deps;
     this.#offers = deps.offers ?? plainOffers(deps.rpc);
-    this.#offers.serve((payload, prepare) => this.#handleOffer(payload, prepare));
+    this.#offers.serve((...offer) => this.#handleOffer(...offer));
     serve(deps.rpc, removeMember, (_from, { id }) => this.#handleRemove(id));
     serve(deps.rpc, handOver, async () => {
       await this.#deps.handOver("removed");
@@ -201,7 +206,9 @@ export class Join {
     if (member !== undefined) await this.#deps.caughtUp(member);
   }
 
-  async #handleOffer(...[payload, prepare]: Parameters<OfferHandler>): Promise<JoinResponse> {
+  async #handleOffer(
+    ...[payload, prepare, keyProofs = []]: Parameters<OfferHandler>
+  ): Promise<JoinResponse> {
     const { swim, log } = this.#deps;
     const { offer, entries } = parseOffer(payload);
     try {
@@ -219,7 +226,7 @@ export class Join {
     if (decision.kind === "yields") return { ok: true, yields: true, id };
     if (decision.kind === "adopt") {
       const error =
-        this.#deps.rejectJoin(offer.token, offer.clusterId) ??
+        this.#deps.rejectJoin(offer.token, offer.clusterId, keyProofs) ??
         (prepare && (await prepare(offer.clusterId)));
       if (error !== undefined) {
         log.warn("refused a request to join a cluster", { member: offer.adder, err: error });

@@ -76,15 +76,10 @@ export function ineffectiveSettings(draft: ConfigDraft): readonly string[] {
     ...[...portConflicts([...gossip, ...rpc])].map(
       ({ text }) => `${text}; no members can be added`,
     ),
-    ...(auth["enabled"] === true && http["auth-enabled"] === false
-      ? [
-          "[auth] enabled has no effect because [http] auth-enabled is false: no credentials are required",
-        ]
-      : []),
     ...(http["auth-enabled"] === true && auth["enabled"] === false && http["shared-secret"] === ""
       ? [
-          "[http] auth-enabled is true but [auth] is not enabled, so passwords are not checked and other hosts " +
-            "can only write points: set enabled = true in [auth], then run kapacitor user add NAME -admin",
+          "[http] auth-enabled is true but [auth] is not enabled, so agents can write " +
+            "with any password: set enabled = true in [auth], then run kapacitor user add NAME -admin",
         ]
       : []),
     ...(http["shared-secret"] === "" ? unsigned : []).map(

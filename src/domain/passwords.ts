@@ -1,4 +1,4 @@
-/** The rule for new passwords in the CLI and the web UI. The API accepts any, as upstream's does. */
+/** The rule for new passwords. The server enforces it, and its clients check it before they send. */
 
 export const PASSWORD_LENGTH_MIN = 8;
 

@@ -255,7 +255,6 @@ export interface NodeSpec<Options> {
    * write data. A function returns an error for a use that exceeds this.
    */
   readonly forTeams?: NodeType["forTeams"];
-  readonly hostUses?: NodeType["hostUses"];
   readonly expand?: (call: ExpandCall) => NodeDefinition;
   readonly doc: string;
   /**

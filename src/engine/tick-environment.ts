@@ -76,7 +76,6 @@ export function nodeTypeOf(spec: AnyNodeSpec): NodeType {
     observesParent: spec.observesParent === true,
     hidden: spec.hidden === true,
     forTeams: spec.forTeams,
-    hostUses: spec.hostUses,
     ...(spec.expand === undefined ? {} : { expand: spec.expand }),
     ...(spec.refuses === undefined ? {} : { refuses: spec.refuses }),
     validate: (definition) => void spec.options(definition),

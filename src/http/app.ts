@@ -19,9 +19,9 @@ import { HEADERS_LENGTH_MAX, URL_LENGTH_MAX } from "./limits.ts";
 import { httpCounters } from "./metrics/http-counters.ts";
 import {
   checkAccess,
-  checksAccess,
   type Peer,
-  UNRESTRICTED,
+  UNCHECKED,
+  uncheckedUser,
   type Visit,
 } from "./middleware/access.ts";
 import { CsrfGuard } from "./middleware/csrf.ts";
@@ -61,7 +61,7 @@ import { webUiResponse } from "./static/web-pages.ts";
 export type { Peer };
 
 /** A request without a connection can only come from this process. */
-const NO_PEER: Peer = { address: "-", isLocal: true, keepOpen: () => {} };
+const NO_PEER: Peer = { address: "-", keepOpen: () => {} };
 
 export interface App {
   /** Never rejects: errors become responses. */
@@ -131,7 +131,7 @@ export function createApp(services: HttpServices): App {
       const requestId = ids.next(start);
       const direct = directs.find(request);
       const target = direct?.target ?? requestPath(request.url);
-      const visit: Visit = { request, target, peer, user: UNRESTRICTED };
+      const visit: Visit = { request, target, peer, user: UNCHECKED };
       const isAck = target.path.startsWith(ACK_PATH);
       let response: Response;
       try {
@@ -151,7 +151,9 @@ export function createApp(services: HttpServices): App {
         if (early !== undefined) response = early;
         else if (direct === undefined && !isPing(visit)) response = await routed(visit);
         else {
-          if (checksAccess(services)) visit.user = await checkDirectAccess(visit, direct);
+          visit.user =
+            uncheckedUser(directRule(request), services) ??
+            (await checkDirectAccess(visit, direct));
           response = await handleDirect(visit, direct);
         }
         if (direct === undefined) {

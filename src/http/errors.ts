@@ -6,6 +6,8 @@
  * errors are compact JSON.
  */
 
+import { OPERATOR_FILE_HEADER } from "#domain/http/operator-file.ts";
+import { headerText } from "#domain/http/warning-header.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
@@ -24,6 +26,8 @@ export class ApiError extends Error {
   readonly status: number;
   readonly form: ErrorFormat;
   readonly code: ApiErrorCode | undefined;
+  /** Set on a refusal that the operator token would avoid. */
+  operatorFile: string | undefined;
 
   constructor(status: number, message: string, form: ErrorFormat = "json", code?: ApiErrorCode) {
     super(message);
@@ -74,15 +78,17 @@ export function errorResponse(thrown: unknown): Response {
   // The space distinguishes this from Bun's default type, which `app.ts` replaces with JSON.
   if (error.form === "text") headers.set("Content-Type", "text/plain; charset=utf-8");
   if (error.code !== undefined) headers.set(ERROR_CODE_HEADER, error.code);
+  if (error.operatorFile !== undefined)
+    headers.set(OPERATOR_FILE_HEADER, headerText(error.operatorFile));
   return new Response(errorBody(error), { status: error.status, headers });
 }
 
 /** Applies `reword` to refusals, which name the setting that would allow the request. */
 export function reworded(thrown: unknown, reword?: (message: string) => string): unknown {
   if (reword === undefined || isUnexpected(thrown)) return thrown;
-  const { status, message, form, code } = asApiError(thrown);
+  const { status, message, form, code, operatorFile } = asApiError(thrown);
   return status === 401 || status === 403
-    ? new ApiError(status, reword(message), form, code)
+    ? Object.assign(new ApiError(status, reword(message), form, code), { operatorFile })
     : thrown;
 }
 

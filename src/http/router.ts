@@ -19,12 +19,13 @@ import {
   reworded,
   unknown,
 } from "./errors.ts";
-import { checkAccess, checkHost, checksAccess, type Visit } from "./middleware/access.ts";
+import { checkAccess, type Visit } from "./middleware/access.ts";
 import { auditRequest, isAudited } from "./middleware/audit.ts";
 import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
 import { loggedUrl } from "./middleware/logged-url.ts";
 import { editOwned, kindEditedBy } from "./middleware/owned-edits.ts";
+import { recordingRefusal } from "./middleware/refusals.ts";
 import {
   belowRoot,
   pathParams,
@@ -138,8 +139,9 @@ async function admit(request: Request, operation: Operation): Promise<void> {
   // Elysia gives HEAD requests to GET routes.
   if (request.method !== operation.method) throw notFound();
   visit.postsAlerts = receivesAlerts(operation.access);
-  if (checksAccess(services)) visit.user = await checkAccess(visit, operation, services);
-  visit.user = checkHost(visit, operation, services);
+  visit.user = await recordingRefusal(visit, operation, services, () =>
+    checkAccess(visit, operation, services),
+  );
   visit.operation = operation;
 }
 

@@ -20,6 +20,8 @@ export interface ListenOptions {
 
 export interface Listening {
   readonly port: number;
+  /** The IP address that is bound. `::` stands for all addresses, and `0.0.0.0` for those of IPv4. */
+  readonly address: string;
   /** Uses the certificate for new connections. Requests in flight are not interrupted. */
   setTls(tls: ServerTls): void;
   /**
@@ -35,8 +37,11 @@ export function listen(app: App, options: ListenOptions): Listening {
   let server = serve(app, options);
   const port = server.port ?? options.port;
   const draining = new Set<Bun.Server<undefined>>();
+  // The runtime's types omit this property.
+  const { address }: Bun.SocketAddress = Reflect.get(server, "address");
   return {
     port,
+    address,
     // The runtime cannot change the certificate of a server, so a new server takes over the port.
     setTls(tls) {
       const previous = server;
@@ -95,10 +100,6 @@ class ConnectionPeer implements Peer {
 
   get port(): number | undefined {
     return this.#socket?.port;
-  }
-
-  get isLocal(): boolean {
-    return /^(127\.|::1$)/.test(addressOf(this.#socket) ?? "");
   }
 
   keepOpen(): void {

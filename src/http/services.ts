@@ -9,6 +9,7 @@ import type { HistoryFeature } from "#alert/history/ports.ts";
 import type { AlertmanagerStats } from "#alertmanager/stats.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
 import type { Grants } from "#auth/external-users.ts";
+import type { OperatorToken } from "#auth/operator-token.ts";
 import type { Permission } from "#auth/permissions.ts";
 import type { ProviderRules, UserService } from "#auth/user-service.ts";
 import type { OidcClientSettings } from "#clients/oidc.ts";
@@ -20,6 +21,7 @@ import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
 import type { PointOrigin } from "#engine/ports.ts";
+import type { RefusedClients } from "#health/checks/refused-clients.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
@@ -69,10 +71,10 @@ export interface HttpSettings {
   readonly logEnabled: boolean;
   readonly omitsRoutineRequests?: boolean;
   readonly authEnabled: boolean;
-  /** `anonymous-access` is `alerts`. It has no effect with authentication. */
-  readonly limitsAnonymous?: boolean;
-  /** `anonymous-access` is `unrestricted`. */
-  readonly trustsAllHosts?: boolean;
+  /** What needs no credentials while `authEnabled` is false. */
+  readonly anonymousAccess: "send" | "alerts" | "unrestricted";
+  /** `[auth] enabled`. See `ignoresPasswords`. */
+  readonly checksPasswords: boolean;
   /** Set in the `alertmanager` role. `reword` names flags and variables instead of keys. */
   readonly alertmanager?:
     | { readonly routePrefix: string; readonly reword: (message: string) => string }
@@ -161,8 +163,6 @@ export interface Subscriptions {
    * The permission of a token that InfluxDB sends with the writes of one of our subscriptions; `undefined` for any other token.
    */
   permissionOf(token: string): Permission | undefined;
-  /** True if any subscription has a token. */
-  hasTokens(): boolean;
   /** Checks and repairs them now; rejects with the reason when that fails. */
   relink(): Promise<void>;
   /** Deduplicates writes that InfluxDB may send twice. */
@@ -237,6 +237,8 @@ interface ClusterFeature {
   /** Whether notifications are suspended because this member was removed from its cluster. */
   readonly suspension: { readonly isSuspended: boolean; resume(): Promise<void> };
   readonly joinTokens: Pick<JoinTokens, "issue" | "revokeIssuedTo">;
+  /** See `JoinHistory.consent`. */
+  consentToJoin(): number | undefined;
   /** Shows the encryption keys that are configured, and those that were in use during the last minute. */
   readonly keyReport: () => KeyReport;
   /** True while all RPC traffic of this member is authenticated and encrypted. */
@@ -257,10 +259,9 @@ interface ConfigFeature {
 }
 
 interface UserFeature {
-  /**
-   * Present if `[auth]` is enabled or users are stored. Without it, usernames cannot be verified.
-   */
-  readonly users?: UserService | undefined;
+  readonly users: UserService;
+  readonly operatorToken: Pick<OperatorToken, "matches" | "path">;
+  readonly refusedClients: Pick<RefusedClients, "recordRefusal" | "recordSuccess">;
 }
 
 interface SubscriptionFeature {

@@ -2,7 +2,9 @@
 
 import { UserError } from "#auth/user-error.ts";
 import type { UserService } from "#auth/user-service.ts";
-import { ApiError } from "./errors.ts";
+import { checkNewPassword } from "#domain/passwords.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { ApiError, badRequest } from "./errors.ts";
 import type { RouteRequest } from "./route.ts";
 import type { HttpServices } from "./services.ts";
 
@@ -11,15 +13,11 @@ const STATUS = { invalid: 400, forbidden: 403, missing: 500, busy: 503 } as cons
 /** Upstream's prefix, and status, for an update of an unknown user. */
 const MISSING_PREFIX = "failed to create user: updating user: ";
 
-/** Runs `work` with the user service. Throws 501 if there is none. */
+/** Runs `work` with the user service. */
 export async function withUsers<T>(
   { users }: Pick<HttpServices, "users">,
   work: (users: UserService) => T | Promise<T>,
 ): Promise<T> {
-  if (users === undefined) {
-    const message = "users are not available: [auth] is not enabled";
-    throw new ApiError(501, message, "json", "auth-disabled");
-  }
   try {
     return await work(users);
   } catch (error) {
@@ -35,6 +33,14 @@ export async function assertConsent(
   services: Pick<HttpServices, "users">,
   what: string,
 ): Promise<void> {
-  if (services.users !== undefined)
-    await withUsers(services, (users) => users.assertConsent(user, what));
+  await withUsers(services, (users) => users.assertConsent(user, what));
+}
+
+/** Throws 400 if a new password is too short. An empty one means that there is none. */
+export function checkPassword(password: string): void {
+  try {
+    if (password !== "") checkNewPassword(password);
+  } catch (error) {
+    throw badRequest(errorMessage(error));
+  }
 }

@@ -4,6 +4,7 @@ import { INFO } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Readiness, ReadinessFinding } from "#api/readiness.ts";
 import { INFORMATIONAL_CHECKS } from "#domain/doctor-checks.ts";
+import { OPEN_ADVICE } from "#health/doctor/api-exposure.ts";
 import type { DoctorReport, Problem } from "#health/doctor/report.ts";
 import { heartbeatFindings } from "./heartbeat.ts";
 import { reportPeople } from "./people.ts";
@@ -84,6 +85,6 @@ function openFinding(member: string): ReadinessFinding {
   return {
     area: "server",
     problem,
-    advice: "set [http] auth-enabled = true and [auth] enabled = true",
+    advice: OPEN_ADVICE,
   };
 }

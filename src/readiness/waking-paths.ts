@@ -5,21 +5,14 @@ import { contactOf, methodName, recipientName } from "#alert/handlers/receiver-n
 import type { Recipient, Sender } from "#alert/handlers/recipient.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
-import { INTEGRATION_KIND, serviceEntryOf } from "#alertmanager/integration.ts";
+import { INTEGRATION_KIND, serviceOfHandler } from "#alertmanager/integration.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
 import type { ReadinessPlace } from "#api/readiness.ts";
 import { type MethodFacts, NO_RECORD, planPages } from "#delivery/escalation/planned-pages.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
-import {
-  bestOf,
-  type Service,
-  WAKE_WITHIN_MS,
-  WAKES,
-  type Wakes,
-  wakesOf,
-} from "#domain/waking.ts";
+import { bestOf, WAKE_WITHIN_MS, WAKES, type Wakes, wakesOf } from "#domain/waking.ts";
 import { formatDuration } from "#lib/formats/readable.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { Escalation } from "#oncall/directory.ts";
@@ -146,7 +139,7 @@ export class WakingPaths {
         : spec?.repeat != null;
     if (isRepeated) return false;
     const [, escalation] = this.#escalations.get(keyOf(topic, handler)) ?? [];
-    if (escalation === undefined) return ringsOnce(serviceOf(spec, kind));
+    if (escalation === undefined) return ringsOnce(serviceOfHandler(spec ?? { kind: kind ?? "" }));
     if (escalation.fallbacks.length > 0 || Object(spec?.options).loops > 0) return false;
     return turnsDuring(this.#deps.oncall.directory, escalation.steps, this.#week).some((turns) => {
       const methods = turns.flat().flatMap((who) => this.#ringing(who));
@@ -187,7 +180,7 @@ export class WakingPaths {
 
   #service(topic: string, handler: string, kind?: string, sender?: Sender): Period {
     const spec = this.#specOf(topic, handler);
-    const service = serviceOf(spec, kind);
+    const service = serviceOfHandler(spec ?? { kind: kind ?? "" });
     const method = methodName(
       { kind: service.kind, options: Object(service).options },
       spec?.kind === INTEGRATION_KIND,
@@ -298,12 +291,6 @@ function delayed(period: Period, delays: readonly Delay[]): Period {
 const placeOf = (handler: string): ReadinessPlace => ({
   page: isOfRoute(handler) ? "routes" : "handlers",
 });
-
-function serviceOf(spec: HandlerSpec | undefined, kind = ""): Service {
-  if (spec?.kind !== INTEGRATION_KIND) return spec ?? { kind };
-  const { type, config } = Object(spec.options);
-  return serviceEntryOf({ type, config }) ?? { kind: type };
-}
 
 export function ringingAdvice(
   people: readonly PersonDefinition[],

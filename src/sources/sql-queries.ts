@@ -301,6 +301,7 @@ async function openClient(entry: SqlConfig, clock: Clock): Promise<SqlClient> {
   const { SqlClient } = await import("#clients/sql/sql-client.ts");
   const { connections, password, token, username } = entry;
   const url = new URL(entry.url);
+  const needsTls = entry.tls || entry["ssl-ca"] || entry["ssl-cert"] || url.protocol === "https:";
   const access = {
     url,
     username,
@@ -309,7 +310,7 @@ async function openClient(entry: SqlConfig, clock: Clock): Promise<SqlClient> {
     connections,
     allowsPublicKeyRetrieval: entry["allow-public-key-retrieval"],
     timeZone: entry["time-zone"],
-    tls: entry.tls || url.protocol === "https:" ? await tlsOf(entry) : undefined,
+    tls: needsTls ? await tlsOf(entry) : undefined,
     timeoutMs: milliseconds(entry.timeout),
     rowsMax: entry["rows-max"],
     bytesMax: entry["bytes-max"],

@@ -8,11 +8,9 @@
 import type { DesiredState } from "#api/definitions.ts";
 import { planState, type StatePlan } from "#apply/apply.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
-import type { Definition } from "#definitions/definition.ts";
 import { type JsonRecord, text } from "#definitions/json.ts";
 import { redactOptions } from "#handlers/redaction/options.ts";
 import { redactScript, redactVars } from "#handlers/redaction/script.ts";
-import { encodeJson } from "#lib/formats/json.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { forbidden } from "#lib/request-error.ts";
 import { FOR_READERS, type RedactionStyle } from "#lib/secrets/redact.ts";
@@ -36,11 +34,6 @@ export async function redactedPlan(
   if (Bun.deepEquals(definitions, state.definitions)) return plan;
   const { notes, warnings } = plan;
   return { ...plan, notes: [...notes, NOT_COMPARED], warnings: [...warnings, NOT_COMPARED] };
-}
-
-/** True if the definition has anything that a reader would not see. */
-export function hasSecrets({ kind, body }: Definition, services: DefinitionServices): boolean {
-  return encodeJson(forReaders(kind, body, services)) !== encodeJson(body);
 }
 
 /** Hides what the API's lists hide from a reader. */

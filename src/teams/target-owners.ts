@@ -4,7 +4,7 @@ import type { Owner } from "#api/access.ts";
 import type { RequestBody } from "#api/endpoints.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
 import { authorOf, personOf } from "#auth/author.ts";
-import { isAllowed, isTeamPermission, type Principal } from "#auth/permissions.ts";
+import { isAllowed, isIdentified, isTeamPermission, type Principal } from "#auth/permissions.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { forbidden } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
@@ -14,11 +14,8 @@ import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import { authorizeOwner, authorizeScript, authorizeTeam, mayEdit, teamOf } from "./access.ts";
 
-type Uses = Runtime &
-  DefinitionFeature &
-  TaskFeature &
-  Pick<PostedAlertFeature, "checkIns"> &
-  Parameters<typeof personOf>[1] & { readonly settings: { readonly authEnabled: boolean } };
+type RotaUses = Runtime & DefinitionFeature & Parameters<typeof personOf>[1];
+type Uses = RotaUses & TaskFeature & Pick<PostedAlertFeature, "checkIns">;
 
 /** A request that has passed the schemas of its endpoint. */
 export interface Target<Body = unknown> {
@@ -38,9 +35,7 @@ const CHECKS: Readonly<Record<Owner, (target: Target<never>, services: Uses) => 
     authorizeTeam(user, body ?? query),
   self({ user, params: { id } }, services) {
     // Not even an administrator, because another person's calendar URL would outlast them.
-    const isOwn = services.settings.authEnabled
-      ? personOf(user, services) === id
-      : isAllowed(user, "api");
+    const isOwn = isIdentified(user) ? personOf(user, services) === id : isAllowed(user, "api");
     if (!isOwn) throw forbidden(`only ${id} can manage this calendar URL`);
   },
   person({ user, params: { id = "" } }, services) {
@@ -86,6 +81,20 @@ export function authorizeTarget(owner: Owner, target: Target, services: Uses): v
   CHECKS[owner](target as Target<never>, services);
 }
 
+/** True if the user may only take a shift of the rota, because it belongs to another team. */
+export function isOutsiderOf(rota: string, user: Principal, services: RotaUses): boolean {
+  if (mayRespondFor(user, teamOf({ kind: "rota", key: rota }, services))) return false;
+  return !peopleOf(rota, services).includes(personOf(user, services) ?? "");
+}
+
+/** Like `isOutsiderOf`, for a person who acts through a chat. */
+export function isPersonOutside(rota: string, person: string, services: RotaUses): boolean {
+  const rotaTeam = teamOf({ kind: "rota", key: rota }, services);
+  const ownTeam = teamOf({ kind: "person", key: person }, services);
+  if (rotaTeam === undefined || ownTeam === undefined || rotaTeam === ownTeam) return false;
+  return !peopleOf(rota, services).includes(person);
+}
+
 function isConfined(user: Principal): boolean {
   return !isAllowed(user, "api") && user.permissions.some(isTeamPermission);
 }
@@ -97,7 +106,7 @@ function mayRespondFor(user: Principal, team: string | undefined): boolean {
   );
 }
 
-function peopleOf(rota: string, { oncall }: Uses): readonly string[] {
+function peopleOf(rota: string, { oncall }: RotaUses): readonly string[] {
   return oncall.rotas().find(({ id }) => id === rota)?.people ?? [];
 }
 

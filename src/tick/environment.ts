@@ -117,8 +117,6 @@ export interface NodeType extends ObjectSpec {
     | true
     | ((node: NodeDefinition, team: string, grants: TeamGrants) => string | undefined)
     | undefined;
-  /** Describes the files of the server that the node reads, as `HandlerKind.hostUses` does. */
-  readonly hostUses?: ((node: NodeDefinition) => readonly string[]) | undefined;
   /** Builds several nodes instead of one, as `deadman` does, and returns the last. */
   readonly expand?: (call: ExpandCall) => NodeDefinition;
   /** Returns an error message if the call is invalid. It is reported with the call's position. */

@@ -14,6 +14,7 @@ import { initScrollRestore } from "./components/scroll-restore.tsx";
 import { useRoute } from "./components/use-route.ts";
 import { IncidentPage } from "./incident/incident-page.tsx";
 import { Layout, LoadingLayout } from "./layout/layout.tsx";
+import { OwnerLink } from "./layout/owner-link.tsx";
 import { SignIn } from "./layout/sign-in.tsx";
 import { SilencesPage } from "./silences/silences-page.tsx";
 
@@ -71,6 +72,8 @@ function Pages() {
     clearResponseCache();
     refresh();
   };
+  if (route.page === "sign-in")
+    return <OwnerLink secret={route.query.get("secret") ?? ""} onDone={signedIn} />;
   if (isUnknown || needsSignIn)
     return <SignIn session={user} isExpired={needsSignIn || isIn.current} onDone={signedIn} />;
   if (

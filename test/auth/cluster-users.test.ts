@@ -5,11 +5,11 @@ import { SESSION_IDLE_MS, SESSION_USE_STEP_MS, SIGN_INS_PER_HOUR_MAX } from "#au
 import { userProblems } from "#health/doctor/user-findings.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { StorageError } from "#storage/store.ts";
-import { Browser, Members } from "./members.ts";
+import { Browser, Members, OPERATOR } from "./members.ts";
 
-const EVA = "eva:pw";
-const ADMIN = { name: "eva", password: "pw", type: "admin" };
-const BOB = { name: "bob", password: "pw", permissions: ["api"] };
+const EVA = "eva:long-enough";
+const ADMIN = { name: "eva", password: "long-enough", type: "admin" };
+const BOB = { name: "bob", password: "long-enough", permissions: ["api"] };
 const TOKEN = { name: "ci", permissions: ["api"] };
 const [EVERYWHERE, NOWHERE] = [
   [200, 200, 200],
@@ -20,20 +20,20 @@ const [EVERYWHERE, NOWHERE] = [
 async function newCluster() {
   const world = new Members();
   const [a, b, c] = await world.start();
-  await a.must(undefined, "POST /users", ADMIN);
+  await a.must(OPERATOR, "POST /users", ADMIN);
   await a.must(EVA, "POST /users", BOB);
   await world.form();
   return { world, a, b, c };
 }
 
-/** A cluster whose members each had their own eva, with passwords pw, pw2 and pw3. */
+/** A cluster whose members each had their own eva, with passwords long-enough, long-enough2 and long-enough3. */
 async function upgradedCluster() {
   const world = new Members();
   const [a, b, c] = await world.start();
   await world.form();
   for (const { n } of world.all)
-    await world.all[n - 1].storeReleased("eva", n > 1 ? `pw${n}` : "pw");
-  await b.storeReleased("bob", "pw", false);
+    await world.all[n - 1].storeReleased("eva", n > 1 ? `long-enough${n}` : "long-enough");
+  await b.storeReleased("bob", "long-enough", false);
   await world.start();
   await world.connect();
   return { world, a, b, c };
@@ -43,7 +43,7 @@ describe("a new cluster", () => {
   test("accepts the users of its first member everywhere, and offers no first administrator", async () => {
     const { world, c } = await newCluster();
     expect(await world.statuses(EVA)).toEqual(EVERYWHERE);
-    expect(await world.statuses("bob:pw", "GET /config")).toEqual([403, 403, 403]);
+    expect(await world.statuses("bob:long-enough", "GET /config")).toEqual([403, 403, 403]);
     expect((await c.call(undefined, "POST /users", { ...ADMIN, name: "x" })).status).toBe(401);
     expect((await c.must(EVA, "GET /users/bob")).scope).toBe("cluster");
     expect(world.findings()).toEqual([]);
@@ -54,19 +54,12 @@ describe("a new cluster", () => {
     const status = async (on, more = {}) =>
       (await on.call(EVA, "POST /users", { ...BOB, ...more })).status;
     expect([await status(b), await status(a)]).toEqual([200, 400]);
-    for (const other of [{ password: "other" }, { type: "admin" }, { permissions: ["all"] }])
+    for (const other of [
+      { password: "other-password" },
+      { type: "admin" },
+      { permissions: ["all"] },
+    ])
       expect(await status(b, other)).toBe(400);
-  });
-
-  test("offers no first administrator on a member that has joined but not synced", async () => {
-    const world = new Members();
-    const [a, b] = await world.start();
-    await a.must(undefined, "POST /users", ADMIN);
-    for (const { end } of [a, b]) end.join("own-1", [1, 2]);
-    a.end.reachable = false;
-    expect((await b.call(undefined, "POST /users", { ...ADMIN, name: "x" })).status).toBe(503);
-    a.end.reachable = true;
-    expect((await b.call(undefined, "POST /users", { ...ADMIN, name: "x" })).status).toBe(401);
   });
 
   test("without users shares its first administrator, even if a member is down", async () => {
@@ -75,7 +68,7 @@ describe("a new cluster", () => {
     await world.form();
     c.end.reachable = false;
     await b.start();
-    await b.must(undefined, "POST /users", ADMIN);
+    await b.must(OPERATOR, "POST /users", ADMIN);
     await c.start();
     expect(await world.statuses(EVA)).toEqual(EVERYWHERE);
   });
@@ -83,22 +76,19 @@ describe("a new cluster", () => {
   test("needs an administrator to add a member, and an empty server issues its own join token", async () => {
     const world = new Members();
     const [a, b] = await world.start();
-    await a.must(undefined, "POST /users", ADMIN);
+    await a.must(OPERATOR, "POST /users", ADMIN);
     await a.must(EVA, "POST /users", BOB);
     const address = { "rpc-address": "nodeA02:9091" };
-    expect((await a.call("bob:pw", "POST /cluster/members", address)).status).toBe(403);
+    expect((await a.call("bob:long-enough", "POST /cluster/members", address)).status).toBe(403);
     await a.must(EVA, "POST /cluster/members", address);
-    await b.must(undefined, "POST /cluster/tokens");
-    expect((await a.call(undefined, "POST /cluster/tokens")).status).toBe(401);
-    const remote = { address: "192.0.2.1", isLocal: false, keepOpen() {} };
-    const request = new Request("http://localhost/kapacitor/v1/cluster/tokens", { method: "POST" });
-    expect((await b.app.handle(request, remote)).status).toBe(401);
+    await b.must(OPERATOR, "POST /cluster/tokens");
+    expect((await b.call(undefined, "POST /cluster/tokens")).status).toBe(401);
   });
 
   test("stores no password, session token or API token", async () => {
     const { world, a } = await newCluster();
     await a.must(EVA, "PATCH /users/bob", { password: "long-password" });
-    const [session] = (await a.signIn("eva", "pw")).cookies.values();
+    const [session] = (await a.signIn("eva", "long-enough")).cookies.values();
     const { token } = await a.must(EVA, "POST /tokens", TOKEN);
     for (const member of world.all) {
       const stored = (await member.disk()) + JSON.stringify(member.fakes.logged);
@@ -127,7 +117,7 @@ describe("a new cluster", () => {
 describe("a session", () => {
   test("is valid on every member at once, and after all of them restart", async () => {
     const { world, a } = await newCluster();
-    const browser = await a.signIn("bob", "pw");
+    const browser = await a.signIn("bob", "long-enough");
     expect(await world.statuses(browser)).toEqual(EVERYWHERE);
     await world.start();
     expect(await world.statuses(browser)).toEqual(EVERYWHERE);
@@ -136,14 +126,14 @@ describe("a session", () => {
   test("is valid at once on a member that missed the sign-in", async () => {
     const { a, c } = await newCluster();
     c.end.reachable = false;
-    const browser = await a.signIn("bob", "pw");
+    const browser = await a.signIn("bob", "long-enough");
     c.end.reachable = true;
     expect((await c.call(browser, "GET /tasks")).status).toBe(200);
   });
 
   test("is extended by use on any member, and expires when idle", async () => {
     const { world, a, b } = await newCluster();
-    const browser = await a.signIn("bob", "pw");
+    const browser = await a.signIn("bob", "long-enough");
     await world.advance(SESSION_IDLE_MS - 1000);
     await b.must(browser, "GET /tasks");
     await world.advance(0);
@@ -151,13 +141,13 @@ describe("a session", () => {
     expect(await world.statuses(browser)).toEqual(EVERYWHERE);
     await world.advance(SESSION_IDLE_MS + 1000);
     expect(await world.statuses(browser)).toEqual(NOWHERE);
-    await a.signIn("bob", "pw");
+    await a.signIn("bob", "long-enough");
     expect((await b.disk()).match(/openedMs/g)).toHaveLength(1);
   });
 
   test("does not come back when a member that missed the sign-out extends it", async () => {
     const { world, a, c } = await newCluster();
-    const browser = await a.signIn("bob", "pw");
+    const browser = await a.signIn("bob", "long-enough");
     const stolen = browser.copy();
     c.end.reachable = false;
     await a.must(browser, "DELETE /sessions");
@@ -171,11 +161,11 @@ describe("a session", () => {
   test("works on its own member if the disk is full, or after too many sign-ins", async () => {
     const { world, a } = await newCluster();
     const commit = spyOn(a.store, "commit").mockRejectedValue(new StorageError("disk full"));
-    expect(await world.statuses(await a.signIn("eva", "pw"))).toEqual([200, 401, 401]);
+    expect(await world.statuses(await a.signIn("eva", "long-enough"))).toEqual([200, 401, 401]);
     commit.mockRestore();
-    for (let i = 1; i < SIGN_INS_PER_HOUR_MAX; i++) await a.users.signIn("bob", "pw");
-    expect(await world.statuses(await a.signIn("bob", "pw"))).toEqual(EVERYWHERE);
-    expect(await world.statuses(await a.signIn("bob", "pw"))).toEqual([200, 401, 401]);
+    for (let i = 1; i < SIGN_INS_PER_HOUR_MAX; i++) await a.users.signIn("bob", "long-enough");
+    expect(await world.statuses(await a.signIn("bob", "long-enough"))).toEqual(EVERYWHERE);
+    expect(await world.statuses(await a.signIn("bob", "long-enough"))).toEqual([200, 401, 401]);
   });
 });
 
@@ -206,10 +196,10 @@ describe.each([
     const statuses = await after(
       async ({ b }) => {
         await b.must(browser.copy(), "DELETE /sessions");
-        return [browser, "bob:pw"];
+        return [browser, "bob:long-enough"];
       },
       async ({ c }) => {
-        browser = await c.signIn("bob", "pw");
+        browser = await c.signIn("bob", "long-enough");
       },
     );
     expect(statuses).toEqual([NOWHERE, EVERYWHERE]);
@@ -219,18 +209,18 @@ describe.each([
     let browser: Browser;
     const statuses = await after(
       async ({ b }) => {
-        await b.must(EVA, "PATCH /users/bob", { password: "new" });
-        return [browser, "bob:pw", "bob:new"];
+        await b.must(EVA, "PATCH /users/bob", { password: "new-long-password" });
+        return [browser, "bob:long-enough", "bob:new-long-password"];
       },
       async ({ c }) => {
-        browser = await c.signIn("bob", "pw");
+        browser = await c.signIn("bob", "long-enough");
       },
     );
     expect(statuses).toEqual([NOWHERE, NOWHERE, EVERYWHERE]);
   });
 
   test("a deletion ends the user's password, sessions and tokens", async () => {
-    const callers = ["max:pw"];
+    const callers = ["max:long-enough"];
     const statuses = await after(
       async ({ b }) => {
         await b.must(EVA, "DELETE /users/max");
@@ -239,8 +229,8 @@ describe.each([
       async ({ world, c }) => {
         await c.must(EVA, "POST /users", { ...ADMIN, name: "max" });
         callers.push(
-          await c.signIn("max", "pw"),
-          (await c.must("max:pw", "POST /tokens", TOKEN)).token,
+          await c.signIn("max", "long-enough"),
+          (await c.must("max:long-enough", "POST /tokens", TOKEN)).token,
         );
         for (const caller of callers) expect(await world.statuses(caller)).toEqual(EVERYWHERE);
       },
@@ -254,7 +244,7 @@ test("a token whose owner was deleted on another member is rejected", async () =
   await a.must(EVA, "POST /users", { ...ADMIN, name: "max" });
   // During the partition, the deletion cannot revoke a token that only c knows.
   c.end.reachable = false;
-  const { token } = await c.must("max:pw", "POST /tokens", TOKEN);
+  const { token } = await c.must("max:long-enough", "POST /tokens", TOKEN);
   await a.must(EVA, "DELETE /users/max");
   expect(await world.statuses(token)).toEqual([401, 401, 200]);
   c.end.reachable = true;
@@ -267,25 +257,25 @@ test("a member that is connected but not yet live gets a revocation without wait
   a.end.join("own-1", [1, 2, 3], { 3: "dead" });
   await a.must(EVA, "DELETE /users/bob");
   await world.advance(1);
-  expect(await world.statuses("bob:pw")).toEqual(NOWHERE);
+  expect(await world.statuses("bob:long-enough")).toEqual(NOWHERE);
 });
 
 describe("a joining member", () => {
   async function joined() {
     const world = new Members();
     const [a, b, c] = await world.start();
-    await a.must(undefined, "POST /users", ADMIN);
-    await b.must(undefined, "POST /users", { ...ADMIN, name: "max" });
-    await b.must("max:pw", "POST /users", { ...ADMIN, password: "other" });
-    const { token } = await b.must("max:pw", "POST /tokens", TOKEN);
-    const browser = await b.signIn("max", "pw");
+    await a.must(OPERATOR, "POST /users", ADMIN);
+    await b.must(OPERATOR, "POST /users", { ...ADMIN, name: "max" });
+    await b.must("max:long-enough", "POST /users", { ...ADMIN, password: "other-password" });
+    const { token } = await b.must("max:long-enough", "POST /tokens", TOKEN);
+    const browser = await b.signIn("max", "long-enough");
     await world.form();
     return { world, a, b, c, token, browser };
   }
 
   test("keeps its users and tokens, which get no rights elsewhere", async () => {
     const { world, a, token, browser } = await joined();
-    for (const caller of ["max:pw", "eva:other", token])
+    for (const caller of ["max:long-enough", "eva:other-password", token])
       expect(await world.statuses(caller)).toEqual([401, 200, 401]);
     expect(await world.statuses(browser)).toEqual(NOWHERE);
     expect(await world.statuses(EVA)).toEqual(EVERYWHERE);
@@ -300,7 +290,7 @@ describe("a joining member", () => {
   test("does not bring its users along after a crash during the join", async () => {
     const world = new Members();
     const [a, b] = await world.start();
-    await b.must(undefined, "POST /users", ADMIN);
+    await b.must(OPERATOR, "POST /users", ADMIN);
     b.end.changes.length = 0;
     for (const { end } of [a, b]) end.join("own-1", [1, 2]);
     await b.start();
@@ -314,18 +304,18 @@ describe("a joining member", () => {
     const { id } = await a.must(EVA, "POST /tokens", { ...TOKEN, name: "deploy" });
     for (const [request, body] of [
       ["POST /users/share", { names: ["max"] }],
-      ["PATCH /users/bob", { password: "mine" }],
+      ["PATCH /users/bob", { password: "mine-and-long" }],
       ["DELETE /users/bob"],
       ["DELETE /cluster/key"],
       [`DELETE /tokens/${id}`],
       ["POST /cluster/members", { "rpc-address": "nodeA02:9091" }],
     ])
-      for (const caller of ["max:pw", "eva:other"])
+      for (const caller of ["max:long-enough", "eva:other-password"])
         expect([request, (await b.call(caller, request, body)).status]).toEqual([request, 403]);
-    await b.must("max:pw", "PATCH /users/eva", { password: "mine" });
-    await b.must("max:pw", "POST /users", { ...ADMIN, name: "ida" });
-    const { token } = await b.must("eva:mine", "POST /tokens", { ...TOKEN, name: "own" });
-    for (const caller of ["eva:mine", "ida:pw", token])
+    await b.must("max:long-enough", "PATCH /users/eva", { password: "mine-and-long" });
+    await b.must("max:long-enough", "POST /users", { ...ADMIN, name: "ida" });
+    const { token } = await b.must("eva:mine-and-long", "POST /tokens", { ...TOKEN, name: "own" });
+    for (const caller of ["eva:mine-and-long", "ida:long-enough", token])
       expect(await world.statuses(caller)).toEqual([401, 200, 401]);
   });
 
@@ -334,21 +324,21 @@ describe("a joining member", () => {
     expect((await b.must(EVA, "GET /users/eva")).scope).toBe("conflict");
     await b.must(EVA, "DELETE /users/eva?local=true");
     await b.must(EVA, "POST /users/share", { names: ["max"] });
-    for (const caller of [EVA, "max:pw", token])
+    for (const caller of [EVA, "max:long-enough", token])
       expect(await world.statuses(caller)).toEqual(EVERYWHERE);
-    expect(await world.statuses("eva:other")).toEqual(NOWHERE);
+    expect(await world.statuses("eva:other-password")).toEqual(NOWHERE);
     expect(world.findings()).toEqual([]);
   });
 
   test("loses a local user when the cluster changes or deletes that name", async () => {
     const { world, a, b, token } = await joined();
     b.end.reachable = false;
-    await a.must(EVA, "PATCH /users/eva", { password: "new" });
-    await a.must("eva:new", "DELETE /users/max");
+    await a.must(EVA, "PATCH /users/eva", { password: "new-long-password" });
+    await a.must("eva:new-long-password", "DELETE /users/max");
     await b.start();
-    for (const caller of ["eva:other", "max:pw", token])
+    for (const caller of ["eva:other-password", "max:long-enough", token])
       expect(await world.statuses(caller)).toEqual(NOWHERE);
-    expect(await world.statuses("eva:new")).toEqual(EVERYWHERE);
+    expect(await world.statuses("eva:new-long-password")).toEqual(EVERYWHERE);
     expect(world.findings()).toEqual([]);
   });
 
@@ -359,9 +349,9 @@ describe("a joining member", () => {
     c.end.reachable = false;
     await a.must(EVA, "DELETE /users/bob");
     await c.start();
-    expect(await world.statuses("bob:pw")).toEqual([401, 401, 200]);
+    expect(await world.statuses("bob:long-enough")).toEqual([401, 401, 200]);
     await world.form();
-    expect(await world.statuses("bob:pw")).toEqual(NOWHERE);
+    expect(await world.statuses("bob:long-enough")).toEqual(NOWHERE);
     expect(await world.statuses(EVA)).toEqual(EVERYWHERE);
     expect(world.findings()).toEqual([]);
   });
@@ -372,8 +362,8 @@ describe("after an upgrade", () => {
     const { world, a, b } = await upgradedCluster();
     await a.must(EVA, "POST /users", { ...BOB, name: "ida" });
     expect(await world.statuses(EVA)).toEqual([200, 401, 401]);
-    expect(await world.statuses("ida:pw")).toEqual([200, 401, 401]);
-    expect(await world.statuses(await b.signIn("eva", "pw2"))).toEqual([401, 200, 401]);
+    expect(await world.statuses("ida:long-enough")).toEqual([200, 401, 401]);
+    expect(await world.statuses(await b.signIn("eva", "long-enough2"))).toEqual([401, 200, 401]);
     expect(world.findings()).toEqual([
       "m1, m2, m3: conflicting users, defined separately on each member: eva",
       "m1: users that are valid only on this member: ida",
@@ -383,12 +373,12 @@ describe("after an upgrade", () => {
 
   test("sharing a user replaces that name on all members", async () => {
     const { world, b } = await upgradedCluster();
-    await b.must("eva:pw2", "POST /users/share", { names: ["eva", "bob"] });
-    expect(await world.statuses("eva:pw2")).toEqual(EVERYWHERE);
-    expect(await world.statuses("bob:pw")).toEqual(EVERYWHERE);
+    await b.must("eva:long-enough2", "POST /users/share", { names: ["eva", "bob"] });
+    expect(await world.statuses("eva:long-enough2")).toEqual(EVERYWHERE);
+    expect(await world.statuses("bob:long-enough")).toEqual(EVERYWHERE);
     expect(await world.statuses(EVA)).toEqual(NOWHERE);
     expect(world.findings()).toEqual([]);
-    expect((await b.call("eva:pw2", "DELETE /users/eva")).body.error).toBe(
+    expect((await b.call("eva:long-enough2", "DELETE /users/eva")).body.error).toBe(
       "the last admin cannot be deleted",
     );
   });
@@ -396,20 +386,19 @@ describe("after an upgrade", () => {
   test("sharing a normal user does not take a member's last administrator away", async () => {
     const { world, a } = await upgradedCluster();
     await a.must(EVA, "POST /users", { ...ADMIN, name: "max" });
-    await a.must("max:pw", "PATCH /users/eva", { type: "normal" });
-    await a.must("max:pw", "POST /users/share", { names: ["eva"] });
-    expect(await world.statuses("eva:pw2")).toEqual([401, 200, 401]);
-    await a.must("max:pw", "POST /users/share", { names: ["max"] });
-    expect(await world.statuses("eva:pw2")).toEqual(NOWHERE);
+    await a.must("max:long-enough", "PATCH /users/eva", { type: "normal" });
+    await a.must("max:long-enough", "POST /users/share", { names: ["eva"] });
+    expect(await world.statuses("eva:long-enough2")).toEqual([401, 200, 401]);
+    await a.must("max:long-enough", "POST /users/share", { names: ["max"] });
+    expect(await world.statuses("eva:long-enough2")).toEqual(NOWHERE);
   });
 
   test("an empty member that joins offers no first administrator", async () => {
     const world = new Members();
-    await world.all[0].storeReleased("eva", "pw");
+    await world.all[0].storeReleased("eva", "long-enough");
     const [, b] = await world.start();
     await world.form();
-    const { status, body } = await b.call(undefined, "POST /users", { ...ADMIN, name: "x" });
-    expect([status, body.error]).toEqual([401, expect.stringContaining("kapacitor user share")]);
+    expect((await b.must(OPERATOR, "GET /sessions")).operator).toEqual({ "needs-admin": false });
     expect(world.findings()).toContain("m2: no administrator can sign in on this member");
   });
 });
@@ -420,11 +409,11 @@ describe("a cluster without encryption", () => {
     const [a, b] = await world.start();
     world.isEncrypted = false;
     await world.form();
-    await a.must(undefined, "POST /users", ADMIN);
-    await b.must(undefined, "POST /users", { ...ADMIN, password: "pw2" });
+    await a.must(OPERATOR, "POST /users", ADMIN);
+    await b.must(OPERATOR, "POST /users", { ...ADMIN, password: "long-enough2" });
     const browser = new Browser();
-    await a.must(browser, "POST /sessions", { name: "eva", password: "pw" });
-    await b.must(browser, "POST /sessions", { name: "eva", password: "pw2" });
+    await a.must(browser, "POST /sessions", { name: "eva", password: "long-enough" });
+    await b.must(browser, "POST /sessions", { name: "eva", password: "long-enough2" });
     expect(await world.statuses(browser)).toEqual([200, 200, 401]);
     expect((await a.call(EVA, "POST /users/share", { names: ["eva"] })).body.error).toContain(
       "not encrypted",
@@ -462,7 +451,11 @@ describe("doctor", () => {
 
 test("sign-in ignores spaces around the name", async () => {
   const [member] = await new Members().start();
-  await member.must(undefined, "POST /users", { name: "eva", password: "pw", type: "admin" });
-  const browser = await member.signIn(" eva ", "pw");
+  await member.must(OPERATOR, "POST /users", {
+    name: "eva",
+    password: "long-enough",
+    type: "admin",
+  });
+  const browser = await member.signIn(" eva ", "long-enough");
   expect((await member.must(browser, "GET /sessions")).name).toBe("eva");
 });

@@ -9,7 +9,7 @@ import { SeededRandom } from "#lib/random.ts";
 import { put } from "#storage/store.ts";
 import { FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
 import { createApp } from "#test/http/support/checked-app.ts";
-import { fakeServices } from "#test/http/support/fake-services.ts";
+import { fakeServices, OPERATOR_TOKEN } from "#test/http/support/fake-services.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 
 /** `user:password`, an API token, a browser, or nobody. */
@@ -35,11 +35,13 @@ function headersOf(caller: Caller): Record<string, string> {
   return { "X-Kapacitor-Page": "1", Cookie: pairs.join("; ") };
 }
 
+export const OPERATOR = OPERATOR_TOKEN;
+
 let seed = 0;
 
 export class Member {
   readonly store = new MemoryStore();
-  readonly fakes = fakeServices({ authEnabled: true });
+  readonly fakes = fakeServices({ authEnabled: true, checksPasswords: true });
   end;
   shared: SharedRecords;
   users: UserService;

@@ -89,6 +89,18 @@ test("a user returns to the page they came from, with a session on all members",
   expect(await cluster.world.statuses(stolen)).toEqual(NOWHERE);
 });
 
+test("the provider is told to ask who signs in after a sign-out, and only then", async () => {
+  const cluster = await signOnCluster(toml());
+  const { browser } = await signOn(cluster, "ida");
+  const prompt = async () => new URL(await start(cluster.a, browser)).searchParams.get("prompt");
+  expect(await prompt()).toBeNull();
+  await cluster.b.must(browser, "DELETE /sessions");
+  expect(await prompt()).toBe("login");
+  await finish(cluster.b, browser, await provider.logIn(await start(cluster.a, browser), "ben"));
+  expect((await cluster.c.must(browser, "GET /sessions")).name).toBe("oidc:ben");
+  expect(await prompt()).toBeNull();
+});
+
 test.each(["//evil.example", "https://evil.example", "#a\r\nX: y", `#${"a".repeat(2000)}`])(
   "a page that is no fragment is ignored (%#)",
   async (page) => {
@@ -206,7 +218,7 @@ test("a provider that hangs holds up a limited number of callbacks, and no passw
   const waiting = browsers.map((one) => finish(b, one, callback));
   await Promise.race(waiting);
   expect((await b.must(browsers.at(-1), "GET /sessions")).error).toContain("are in progress");
-  expect(await world.statuses(await b.signIn("eva", "pw"))).toEqual(EVERYWHERE);
+  expect(await world.statuses(await b.signIn("eva", "long-enough"))).toEqual(EVERYWHERE);
   await until("the provider is asked", () => server.pendingRequests === 1);
   resolve(new Response("", { status: 503 }));
   await Promise.all(waiting);
@@ -224,7 +236,7 @@ test("while the provider is down, passwords and open sessions work, and sign-on 
     expect((await a.must(browser, "GET /sessions")).error).toBe(
       "the identity provider is not reachable: connection refused",
     );
-    for (const caller of [ida, EVA, await a.signIn("eva", "pw")])
+    for (const caller of [ida, EVA, await a.signIn("eva", "long-enough")])
       expect(await world.statuses(caller)).toEqual(EVERYWHERE);
   } finally {
     await provider.resume();

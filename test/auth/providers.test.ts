@@ -161,10 +161,10 @@ test("a username that is an unverified address is not linked", async () => {
 test.each(["Anna", email])(
   "the user %s with a password is linked by the same rule",
   async (name) => {
-    await shared.a.must(EVA, "POST /users", { name, password: "pw" });
-    expect((await shared.c.must(await shared.a.signIn(name, "pw"), "GET /sessions")).person).toBe(
-      "anna",
-    );
+    await shared.a.must(EVA, "POST /users", { name, password: "long-enough" });
+    expect(
+      (await shared.c.must(await shared.a.signIn(name, "long-enough"), "GET /sessions")).person,
+    ).toBe("anna");
   },
 );
 

@@ -3,9 +3,9 @@
 import { loadConfig } from "#config/load.ts";
 import { preflightErrors } from "#daemon/preflight.ts";
 import { signOnSettings } from "#daemon/sign-on-settings.ts";
-import { type Member, Members } from "./members.ts";
+import { type Member, Members, OPERATOR } from "./members.ts";
 
-export const EVA = "eva:pw";
+export const EVA = "eva:long-enough";
 
 /** `toml` continues the section `[http]`. */
 export function loadWithAuth(toml: string) {
@@ -27,7 +27,11 @@ export async function configure(world: Members, toml: string): Promise<readonly 
 export async function signOnCluster(toml: string) {
   const world = new Members();
   const [first] = await world.start();
-  await first.must(undefined, "POST /users", { name: "eva", password: "pw", type: "admin" });
+  await first.must(OPERATOR, "POST /users", {
+    name: "eva",
+    password: "long-enough",
+    type: "admin",
+  });
   await world.form();
   const [a, b, c] = await configure(world, toml);
   return { world, a, b, c };

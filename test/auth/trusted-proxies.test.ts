@@ -69,7 +69,7 @@ test.each([
   "with %p, X-Forwarded-Proto from %s makes the cookie Secure: %p",
   async (toml, from, isSecure) => {
     const { a } = await sharedCluster(toml);
-    const body = JSON.stringify({ name: "eva", password: "pw" });
+    const body = JSON.stringify({ name: "eva", password: "long-enough" });
     const { headers } = await send(
       a,
       from,

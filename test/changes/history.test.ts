@@ -82,7 +82,7 @@ test("users and tokens are listed without content, and only to administrators", 
 
 test("a user's new password is listed under that user, whatever else the request says", async () => {
   const world = await changeWorld();
-  const body = { name: "admin", current: "pw", password: "a long new password" };
+  const body = { name: "admin", current: "long-enough", password: "a long new password" };
   await world.must("PUT /sessions/password", body);
   expect(texts(await world.list("limit=1", "admin"))).toEqual(["change user ann"]);
 });

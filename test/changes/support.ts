@@ -1,7 +1,7 @@
 /** A server with real definitions and authentication, for the tests of the history of changes. */
 
 import { changePacks, unpack } from "#apply/history/entry.ts";
-import { Members } from "#test/auth/members.ts";
+import { Members, OPERATOR } from "#test/auth/members.ts";
 import { clusterServices } from "#test/cli/apply/world.ts";
 import { createApp } from "#test/http/support/checked-app.ts";
 
@@ -12,11 +12,15 @@ export async function changeWorld() {
   const services = await clusterServices();
   const app = createApp({ ...services, settings: member.fakes.settings, users: member.users });
   member.app = app;
-  await member.must(undefined, "POST /users", { name: "admin", password: "pw", type: "admin" });
+  await member.must(OPERATOR, "POST /users", {
+    name: "admin",
+    password: "long-enough",
+    type: "admin",
+  });
   for (const [name, permissions] of Object.entries(USERS))
-    await member.must("admin:pw", "POST /users", {
+    await member.must("admin:long-enough", "POST /users", {
       name,
-      password: "pw",
+      password: "long-enough",
       type: "normal",
       permissions,
     });
@@ -27,7 +31,7 @@ export async function changeWorld() {
     const response = await app.handle(
       new Request(`http://localhost/kapacitor/v1${path}`, {
         method,
-        headers: { Authorization: `Basic ${btoa(`${user}:pw`)}`, ...headers },
+        headers: { Authorization: `Basic ${btoa(`${user}:long-enough`)}`, ...headers },
         body: body && JSON.stringify(body),
       }),
     );

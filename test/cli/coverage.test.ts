@@ -31,6 +31,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["completion", "completion.test.ts"],
   ["doctor", "help.test.ts"],
   ["install-links", "files.test.ts"],
+  ["sign-in", "../e2e/guards/owner.test.ts"],
   ["test", "test-command.test.ts"],
   ["tour", "../e2e/tour.test.ts"],
 ]);

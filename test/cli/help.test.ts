@@ -168,6 +168,7 @@ test("every command that changes something accepts -dry-run", () => {
     "show-template",
     "show-topic",
     "show-topic-handler",
+    "sign-in",
     "source",
     "stats",
     "test",

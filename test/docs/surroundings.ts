@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
 import { SmtpSink } from "#test/support/smtp-sink.ts";
-import { BINARY, freePort, Member, mustRun, until } from "../../scripts/lab/lab.ts";
+import { addMember, BINARY, freePort, Member, until } from "../../scripts/lab/lab.ts";
 import { runPage } from "./session.ts";
 
 /** The servers that a page joins into a cluster. */
@@ -122,8 +122,7 @@ export async function runs(
         await Member.create({ name, host: "127.0.0.1", directory: at, config, cluster }),
       );
     }
-    if (path === PARTITIONED)
-      mustRun("kapacitorctl", "member", "add", "-url", members[0].url, members[1].rpcAddress);
+    if (path === PARTITIONED) addMember(members[0], members[1]);
     const port = startsOwn ? await freePort("127.0.0.1") : members[0].apiPort;
     const [gossip, rpc] = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
     const commands = await runPage(notifications.length > 0 ? text + AWAIT_NOTIFICATIONS : text, {

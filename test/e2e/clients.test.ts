@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { operatorToken } from "#scripts/lab/operator.ts";
 import { Member, until, write } from "../../scripts/lab/lab.ts";
 import {
   bodyOf,
@@ -18,9 +19,19 @@ import {
   writeRaw,
 } from "./clients/raw.ts";
 
+/** Senders need no credentials. The transcripts of other clients leave theirs out. */
+const SENDER = /^[A-Z]+ \S*\/(write|ping)\b/;
+
+function withCredentials(member: Member, item: RawCase): RawCase {
+  if (SENDER.test(item.head[0])) return item;
+  const password = operatorToken(member.dataDir);
+  return { ...item, head: [...item.head, `Authorization: Basic ${btoa(`user:${password}`)}`] };
+}
+
 async function answerTo(member: Member, item: RawCase) {
+  const bytes = bytesOf(withCredentials(member, item));
   const isStream = item.title.endsWith("(stream)");
-  const ask = async () => formatResponse(await exchange(member.apiPort, bytesOf(item), isStream));
+  const ask = async () => formatResponse(await exchange(member.apiPort, bytes, isStream));
   let shown = await ask();
   if (item.title.endsWith("(ended)"))
     await until(`${item.title}: an end`, async () => {
@@ -70,7 +81,10 @@ test("a page of Chronograf follows a rule's log", async () => {
     const body = JSON.stringify({ id: "rule", script, dbrps, status: "enabled" });
     await fetch(`${member.url}/kapacitor/v1/tasks`, { method: "POST", body });
     const head = "GET /kapacitor/v1preview/logs?task=rule HTTP/1.1\r\nHost: x\r\n";
-    const asking = Buffer.from(`${head}Accept: application/json\r\n\r\n`);
+    const token = operatorToken(member.dataDir);
+    const asking = Buffer.from(
+      `${head}Authorization: Bearer ${token}\r\nAccept: application/json\r\n\r\n`,
+    );
     let isOpen = true;
     const answered = exchange(member.apiPort, asking, true).finally(() => {
       isOpen = false;

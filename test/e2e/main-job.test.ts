@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { influxdMissing, startInfluxd } from "#scripts/lab/influxd.ts";
 import {
+  addMember,
   CPU_TASK,
   CpuFeed,
   keyOf,
@@ -54,7 +55,7 @@ async function openLab(): Promise<Lab> {
   const members = [await open("first", "127.0.0.1"), await open("second", "127.0.0.2")] as const;
   const webhook = new Webhook("127.0.0.1");
   undo.push(() => webhook.close());
-  mustRun("kapacitorctl", "member", "add", "-url", members[0].url, members[1].rpcAddress);
+  addMember(members[0], members[1]);
   const script = join(directory, "cpu.tick");
   const handler = join(directory, "post.json");
   writeFileSync(script, CPU_TASK);

@@ -3,17 +3,21 @@
 import { expect, test } from "bun:test";
 import { operationOf } from "#api/operations.ts";
 import { resources } from "#http/resources/registry.ts";
-import { Members } from "#test/auth/members.ts";
+import { Members, OPERATOR } from "#test/auth/members.ts";
 
 const PERMISSIONS = ["none", "read", "respond", "api", "config_api", "write_points", "all"];
 
 async function server(permissions = PERMISSIONS) {
   const [member] = await new Members().start();
-  await member.must(undefined, "POST /users", { name: "admin", password: "pw", type: "admin" });
+  await member.must(OPERATOR, "POST /users", {
+    name: "admin",
+    password: "long-enough",
+    type: "admin",
+  });
   for (const name of permissions)
-    await member.must("admin:pw", "POST /users", {
+    await member.must("admin:long-enough", "POST /users", {
       name: name.replace(":", "-"),
-      password: "pw",
+      password: "long-enough",
       type: "normal",
       permissions: [name],
     });
@@ -23,7 +27,7 @@ async function server(permissions = PERMISSIONS) {
       const headers =
         caller === "anonymous"
           ? {}
-          : { Authorization: `Basic ${btoa(`${caller.replace(":", "-")}:pw`)}` };
+          : { Authorization: `Basic ${btoa(`${caller.replace(":", "-")}:long-enough`)}` };
       const response = await member.app.handle(
         new Request(`http://localhost${path}`, { method, headers }),
       );

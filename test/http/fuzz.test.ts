@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { Operation as Route } from "#api/operations.ts";
 import fc from "#test/support/fc.ts";
 import { createApp } from "./support/checked-app.ts";
-import { fakeServices } from "./support/fake-services.ts";
+import { fakeServices, OPERATOR_TOKEN } from "./support/fake-services.ts";
 import { operations } from "./support/operations.ts";
 
 /**
@@ -83,6 +83,8 @@ const REFUSED_BY_FAKES =
 
 const INTEGRATION_KEY = { Authorization: "GenieKey k", "X-Routing-Key": "k" };
 
+const OPERATOR = { Authorization: `Bearer ${OPERATOR_TOKEN}` };
+
 test("random requests get responses in the API's format", async () => {
   const services = fakeServices();
   const app = createApp(services);
@@ -95,7 +97,7 @@ test("random requests get responses in the API's format", async () => {
       const response = await app.handle(
         new Request(`http://localhost${path}${search}`, {
           method,
-          headers: path.startsWith("/kapacitor/v1/v2/") ? INTEGRATION_KEY : {},
+          headers: path.startsWith("/kapacitor/v1/v2/") ? INTEGRATION_KEY : OPERATOR,
           ...(withBody ? { body: content } : {}),
         }),
       );
@@ -106,6 +108,8 @@ test("random requests get responses in the API's format", async () => {
       const { error, message } = JSON.parse(answer);
       expect(error).toBe(message);
       if (response.status === 500) expect(error).toMatch(REFUSED_BY_FAKES);
+      else if (path.includes("/sessions"))
+        expect([400, 401, 403, 404, 501]).toContain(response.status);
       else expect([400, 404, 405, 501]).toContain(response.status);
     }),
     { numRuns: 2000 },

@@ -18,7 +18,7 @@ import {
 import { unfinishedBodies } from "#http/middleware/body.ts";
 import { GLOB_LENGTH_MAX } from "#lib/limits.ts";
 import { createApp } from "./support/checked-app.ts";
-import { type FakeServices, fakeServices } from "./support/fake-services.ts";
+import { type FakeServices, fakeServices, OPERATOR_TOKEN } from "./support/fake-services.ts";
 
 const ORIGIN = "http://localhost";
 const V1 = "/kapacitor/v1";
@@ -116,7 +116,9 @@ test("rejections are counted by their reason", async () => {
   expect(await send("/write?db=full", post("cpu v=1", auth))).toBe(503);
   expect(await send("/write?db=broken", post("cpu v=1", auth))).toBe(500);
   expect(await send(`${V1}/tasks?pattern=${"a".repeat(URL_LENGTH_MAX)}`)).toBe(414);
-  const vars = new Request(`${ORIGIN}${V1}/debug/vars`, { headers: auth });
+  const vars = new Request(`${ORIGIN}${V1}/debug/vars`, {
+    headers: { Authorization: `Bearer ${OPERATOR_TOKEN}` },
+  });
   const { kapacitor } = JSON.parse(await (await app.handle(vars)).text());
   const all = Object.values<{ name: string; values: object }>(kapacitor);
   expect(all.find(({ name }) => name === "http")?.values).toMatchObject({

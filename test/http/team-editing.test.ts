@@ -1,17 +1,21 @@
 /** What the web UI calls for a user who is limited to a team. */
 
 import { expect, test } from "bun:test";
-import { Members } from "#test/auth/members.ts";
+import { Members, OPERATOR } from "#test/auth/members.ts";
 import { clusterServices } from "#test/cli/apply/world.ts";
 import { createApp } from "./support/checked-app.ts";
 
 const [member] = await new Members().start();
 const services = await clusterServices();
 member.app = createApp({ ...services, settings: member.fakes.settings, users: member.users });
-const call = (user, request, body) => member.call(`${user}:pw`, request, body);
+const call = (user, request, body) => member.call(`${user}:long-enough`, request, body);
 const script = (more = "") => `dbrp "db"."rp"\nstream|from()|alert().crit(lambda: TRUE)${more}`;
 
-await member.must(undefined, "POST /users", { name: "admin", password: "pw", type: "admin" });
+await member.must(OPERATOR, "POST /users", {
+  name: "admin",
+  password: "long-enough",
+  type: "admin",
+});
 for (const team of ["web", "db"]) {
   const url = `http://chat.test/?token=${team}-secret`;
   const post = { kind: "post", options: { url } };
@@ -24,10 +28,10 @@ for (const team of ["web", "db"]) {
     task: { id: team, script: script(`.post('${url}')`) },
   };
   const definitions = Object.entries(bodies).map(([kind, body]) => ({ kind, path: kind, body }));
-  await member.must("admin:pw", "POST /definitions/apply", { team, definitions });
-  await member.must("admin:pw", "POST /users", {
+  await member.must("admin:long-enough", "POST /definitions/apply", { team, definitions });
+  await member.must("admin:long-enough", "POST /users", {
     name: team,
-    password: "pw",
+    password: "long-enough",
     type: "normal",
     permissions: [`team:${team}`, "respond"],
   });
@@ -98,7 +102,7 @@ test.each(["people", "rotas", "oncall", "tasks"])(
   async (path) => {
     for (const team of ["web", "db"]) {
       const headers = {
-        Authorization: `Basic ${btoa(`${team}:pw`)}`,
+        Authorization: `Basic ${btoa(`${team}:long-enough`)}`,
         "Cache-Control": "max-age=1",
       };
       const response = await member.app.handle(
@@ -176,11 +180,11 @@ test("a team's rehearsal tests shared people, and skips those of another team", 
         body: { id: team, zone: "UTC", people: [team], turn: "daily" },
       },
     ];
-    await member.must("admin:pw", "POST /definitions/apply", { team, definitions });
+    await member.must("admin:long-enough", "POST /definitions/apply", { team, definitions });
   }
-  await member.must("admin:pw", "POST /users", {
+  await member.must("admin:long-enough", "POST /users", {
     name: "shop",
-    password: "pw",
+    password: "long-enough",
     type: "normal",
     permissions: ["team:shop"],
   });

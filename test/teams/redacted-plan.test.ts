@@ -1,7 +1,7 @@
 /** The plan that a user with only the permission `read` gets. */
 
 import { expect, test } from "bun:test";
-import { Members } from "#test/auth/members.ts";
+import { Members, OPERATOR } from "#test/auth/members.ts";
 import { clusterServices } from "#test/cli/apply/world.ts";
 import { createApp } from "#test/http/support/checked-app.ts";
 
@@ -35,12 +35,16 @@ const ROUTES = {
   body: { text: "# hunter2\nroute: {receiver: a}\nreceivers: [{name: a}]" },
 };
 
-await member.must(undefined, "POST /users", { name: "admin", password: "pw", type: "admin" });
-const reader = { name: "reader", password: "pw", type: "normal", permissions: ["read"] };
-await member.must("admin:pw", "POST /users", reader);
+await member.must(OPERATOR, "POST /users", {
+  name: "admin",
+  password: "long-enough",
+  type: "admin",
+});
+const reader = { name: "reader", password: "long-enough", type: "normal", permissions: ["read"] };
+await member.must("admin:long-enough", "POST /users", reader);
 const definitions = [...definitionsWith("hunter2"), ROUTES];
-await member.must("admin:pw", "POST /definitions/apply", { definitions });
-const plan = (body) => member.call("reader:pw", "POST /definitions/redacted-plan", body);
+await member.must("admin:long-enough", "POST /definitions/apply", { definitions });
+const plan = (body) => member.call("reader:long-enough", "POST /definitions/redacted-plan", body);
 
 test("a right and a wrong secret give the same plan, with a note", async () => {
   const right = await plan({ definitions: definitionsWith("hunter2") });

@@ -1,15 +1,20 @@
 import { expect, test } from "bun:test";
-import { Members } from "#test/auth/members.ts";
+import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
+import { Members, OPERATOR } from "#test/auth/members.ts";
 import { clusterServices } from "#test/cli/apply/world.ts";
 import { createApp } from "#test/http/support/checked-app.ts";
 
 const [member] = await new Members().start();
 const services = await clusterServices();
 member.app = createApp({ ...services, settings: member.fakes.settings, users: member.users });
-await member.must(undefined, "POST /users", { name: "admin", password: "pw", type: "admin" });
-const must = (user, request, body) => member.must(`${user}:pw`, request, body);
+await member.must(OPERATOR, "POST /users", {
+  name: "admin",
+  password: "long-enough",
+  type: "admin",
+});
+const must = (user, request, body) => member.must(`${user}:long-enough`, request, body);
 const status = async (user, request, body) =>
-  (await member.call(`${user}:pw`, request, body)).status;
+  (await member.call(`${user}:long-enough`, request, body)).status;
 
 for (const [name, ...permissions] of [
   ["lead", "team:web"],
@@ -17,7 +22,12 @@ for (const [name, ...permissions] of [
   ["guest", "team:db", "respond"],
   ["bot", "respond"],
 ])
-  await must("admin", "POST /users", { name, password: "pw", type: "normal", permissions });
+  await must("admin", "POST /users", {
+    name,
+    password: "long-enough",
+    type: "normal",
+    permissions,
+  });
 for (const id of ["dora", "guest"]) await must("admin", `PUT /people/${id}`, { zone: "UTC" });
 const rota = (id, people) => ({ id, zone: "UTC", people, turn: "daily, 09:00" });
 await must("admin", "PUT /rotas/shared", rota("shared", ["guest"]));
@@ -26,6 +36,8 @@ await must("admin", "POST /definitions/apply", {
   definitions: [
     { kind: "person", path: "a", body: { id: "wendy", zone: "UTC" } },
     { kind: "rota", path: "b", body: rota("web", ["wendy", "guest"]) },
+    { kind: "rota", path: "c", body: rota("web2", ["wendy", "guest"]) },
+    { kind: "rota", path: "d", body: rota("web3", ["wendy", "guest"]) },
   ],
 });
 
@@ -41,11 +53,27 @@ test.each([
 });
 
 test("a colleague from another team takes a shift and undoes that, but cancels no other swap", async () => {
-  const own = await must("dora", "POST /oncall/swaps", { rota: "web", who: "dora" });
-  const other = await must("lead", "POST /oncall/swaps", { rota: "web", who: "wendy" });
+  const own = await must("dora", "POST /oncall/swaps", { rota: "web2", who: "dora" });
+  const other = await must("lead", "POST /oncall/swaps", { rota: "web2", who: "wendy" });
   expect(await status("dora", `DELETE /oncall/swaps/${other.id}`)).toBe(403);
   expect(await status("dora", `DELETE /oncall/swaps/${own.id}`)).toBe(204);
   expect(await status("lead", `DELETE /oncall/swaps/${other.id}`)).toBe(204);
+});
+
+test("a colleague from another team holds one shift at a time, and overrides no swap", async () => {
+  const firstMs = (Math.floor(services.clock.now().ms / DAY_MS) + 2) * DAY_MS + 9 * HOUR_MS;
+  const at = (hours) => new Date(firstMs + hours * HOUR_MS).toISOString();
+  const take = (user, who, from, until) =>
+    status(user, "POST /oncall/swaps", { rota: "web3", who, from: at(from), until: at(until) });
+  expect(await take("lead", "wendy", 10, 12)).toBe(200);
+  expect(await take("dora", "dora", 12, 25)).toBe(400);
+  expect(await take("dora", "dora", 0, 11)).toBe(400);
+  expect([await take("dora", "dora", 0, 10), await take("dora", "dora", 12, 24)]).toEqual([
+    200, 200,
+  ]);
+  expect(await take("dora", "dora", 24, 26)).toBe(400);
+  // The rota's own people are not limited, whatever their team.
+  expect(await take("guest", "guest", 0, 240)).toBe(200);
 });
 
 test("the person who was asked accepts a swap, and another person of the rota does not", async () => {

@@ -308,11 +308,6 @@ export interface HandlerKind<Options = unknown> {
   readonly doc: string;
   /** The schema of the options. It rejects unknown keys. */
   readonly options: TSchema;
-  /**
-   * Describes the programs, files and configured secrets of the server that a handler with these
-   * options chooses to use. Without authentication, only the server's own host can add such a use.
-   */
-  readonly hostUses: "none" | { of(options: Options): readonly string[] }["of"];
   /** Returns why the API does not accept these options in a new or changed definition. */
   checkNew?(options: Options, section: unknown): string | undefined;
   readonly section?: ServiceSection;

@@ -2,7 +2,7 @@
  * The HTTP client of the CLI.
  *
  * Credentials come from the URL: `user:password@` becomes Basic authentication, and `?u=…&p=…` is
- * added to every request. The URL's path is the prefix under which a proxy serves the API.
+ * added to every request. Without any, a refusal makes the client look for the operator token. The URL's path is the prefix under which a proxy serves the API.
  *
  * Responses have the types of this version's API. Upstream omits our additional properties and
  * sends `null` for some empty lists, so commands default those.
@@ -18,6 +18,7 @@ import {
 import type { Endpoint } from "#api/endpoint.ts";
 import type { EndpointKey, RequestQuery, ResponseBody } from "#api/endpoints.ts";
 import type { Task, TaskBody } from "#api/tasks.ts";
+import { OPERATOR_FILE_HEADER } from "#domain/http/operator-file.ts";
 import {
   moveSegmentsToQuery,
   SEGMENTS_HEADER,
@@ -31,6 +32,7 @@ import { ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { UrlError } from "../errors.ts";
 import type { DryRun } from "./dry-run.ts";
+import type { OperatorAccess } from "./operator.ts";
 
 /** The server rejected a request or is unreachable. `status` is 0 if there was no response. */
 export class ApiError extends Error {
@@ -123,6 +125,7 @@ export class ApiClient {
   #segmentsProbe: Promise<Response> | undefined;
   readonly #authorization: string | undefined;
   readonly #credentials = new URLSearchParams();
+  #operator: OperatorAccess | undefined;
   readonly #skipVerify: boolean;
   readonly #requestTimeoutMs: number | undefined;
   readonly #hint: string;
@@ -282,7 +285,21 @@ export class ApiClient {
   async #send(method: string, path: string, extra: RequestOptions = {}): Promise<Response> {
     this.#prefixCheck ??= this.#checkPrefix();
     await this.#prefixCheck;
-    const response = await this.#fetch(method, this.#url(await this.#proxySafe(path)), extra);
+    const url = this.#url(await this.#proxySafe(path));
+    const wasOperator = this.#operator !== undefined;
+    let response = await this.#fetch(method, url, extra);
+    const file = wasOperator ? null : response.headers.get(OPERATOR_FILE_HEADER);
+    const found =
+      file === null
+        ? undefined
+        : await (await import("./operator.ts")).findOperatorAccess(
+            this.#origin,
+            textOfHeader(file),
+          );
+    if (typeof found === "object") {
+      this.#operator = found;
+      response = await this.#fetch(method, url, extra);
+    }
     const warning = response.headers.get(WARNING_HEADER);
     if (warning !== null) await this.#warn?.(textOfHeader(warning));
     if (isFromInfluxdb(response))
@@ -294,6 +311,8 @@ export class ApiClient {
     const text = failureText(response.status, await response.text());
     const isAnonymous = this.#authorization === undefined && this.#credentials.size === 0;
     const name = response.status === 401 && isAnonymous ? `; ${this.#credentialsHint()}` : "";
+    if (typeof found === "string")
+      throw new ApiError(response.status, `this command needs credentials: ${found}`);
     const code = response.headers.get(ERROR_CODE_HEADER) ?? undefined;
     throw new ApiError(response.status, text + name, { code });
   }
@@ -323,7 +342,7 @@ export class ApiClient {
 
   #credentialsHint(): string {
     const { protocol, host } = new URL(this.#origin);
-    return `pass credentials in -url or KAPACITOR_URL: ${protocol}//USER:PASSWORD@${host}${this.#prefix}`;
+    return `set KAPACITOR_TOKEN to an API token, or pass credentials in -url or KAPACITOR_URL: ${protocol}//USER:PASSWORD@${host}${this.#prefix}`;
   }
 
   async #fetch(
@@ -333,19 +352,24 @@ export class ApiClient {
   ): Promise<Response> {
     const timeMax = this.#requestTimeoutMs;
     const signal = timeMax === undefined ? extra.signal : AbortSignal.timeout(timeMax);
+    const operator = this.#operator;
+    const { host, hostname } = new URL(this.#origin);
     try {
-      return await fetch(url, {
+      return await fetch(operator ? operator.origin + url.slice(this.#origin.length) : url, {
         method,
         headers: {
           "User-Agent": "KapacitorClient",
           ...extra.headers,
           ...(accept === undefined ? {} : { Accept: accept }),
           ...(this.#authorization === undefined ? {} : { Authorization: this.#authorization }),
+          ...(operator && { Authorization: `Bearer ${operator.token}`, Host: host }),
           ...(body === undefined ? {} : { "Content-Type": "application/json" }),
         },
         ...(body === undefined ? {} : { body: encodeJson(body) }),
         ...(signal === undefined ? {} : { signal }),
         ...(extra.timeout === undefined ? {} : { timeout: extra.timeout }),
+        // A proxy must never see the operator token.
+        ...(operator && { proxy: false, tls: { serverName: hostname } }),
         ...(this.#skipVerify ? { tls: { rejectUnauthorized: false } } : {}),
       });
     } catch (error) {

@@ -34,9 +34,13 @@ export const member: Command = command({
   json: "list: the response of GET /kapacitor/v1/cluster; with -watch, one line per change, with its time",
   changes: true,
   verbs: {
-    list: verb("Shows the cluster and its members.", LIST_ARGS, listMembers),
+    list: verb(
+      "Shows the cluster and its members. On the host of a new server, it also lets a cluster add that server within the next hour.",
+      LIST_ARGS,
+      listMembers,
+    ),
     add: verb(
-      "Adds the server at this [rpc] address to the cluster. The default port is 9091. You need -token if that server requires authentication, is older than a day, or has definitions or settings from the API, unless it has [cluster] encryption-keys.",
+      "Adds the server at this [rpc] address to the cluster. The default port is 9091. Its owner must consent: pass a -token from its host, or first run member list there if the server is new. A server with the cluster's [cluster] encryption-keys needs neither.",
       ADD_ARGS,
       addMember,
     ),
@@ -206,6 +210,23 @@ async function listMembers(args: Parsed<typeof LIST_ARGS>, context: CommandConte
   if (args.watch) return watchMembers(context, listLines);
   const cluster = await context.api.call("GET /cluster");
   report(context, cluster, listLines(cluster));
+  if (cluster.state === "uninitialized" && context.dryRun === undefined) await consent(context);
+}
+
+/** InfluxData's guide runs `member list` on each new server, and then `member add` without a token. */
+async function consent({ api, environment }: CommandContext): Promise<void> {
+  const { until } = await api.call("POST /cluster/consent").catch((error: unknown) => {
+    // Only the owner can consent, and a server of 2.0.0 does not know this request.
+    if (error instanceof ApiError && [401, 403, 404].includes(error.status))
+      return { until: undefined };
+    throw error;
+  });
+  if (until === undefined) return;
+  await printMessage(
+    environment,
+    "info",
+    `Until ${until}, anyone who can reach this server's RPC port can add it to a cluster without a token.`,
+  );
 }
 
 function listLines(cluster: Cluster): readonly string[] {

@@ -46,6 +46,7 @@ import { show } from "./show.ts";
 import { showTemplate } from "./show-template.ts";
 import { showTopic } from "./show-topic.ts";
 import { showTopicHandler } from "./show-topic-handler.ts";
+import { signIn } from "./sign-in.ts";
 import { silence } from "./silence.ts";
 import { source } from "./source.ts";
 import { stats } from "./stats.ts";
@@ -96,7 +97,10 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
   ["Topics and handlers", [defineTopicHandler, showTopicHandler, showTopic, serviceTests, source]],
   ["Testing scripts", [test, recordCommand, replay, replayLive]],
   ["Migration", [convert, importCommand]],
-  ["Server", [ping, config, member, user, token, logs, level, stats, vars, backup, restore]],
+  [
+    "Server",
+    [ping, config, member, signIn, user, token, logs, level, stats, vars, backup, restore],
+  ],
   ["Other", [tour, version, completion, installLinks]],
 ];
 

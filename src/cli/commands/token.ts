@@ -18,7 +18,7 @@ const CREATE_ARGS = {
 export const token: Command = command({
   name: "token",
   summary: "Manage API tokens for programs.",
-  description: `These commands require [auth] to be enabled, and an administrator. A token is printed once, and only its hash is stored. It works until it expires, is revoked, or its creator is no longer an administrator.
+  description: `Run these commands on the server's host, or as an administrator. A token is printed once, and only its hash is stored. It works until it expires, is revoked, or its creator is no longer an administrator.
 
 Programs send a token in the header "Authorization: Bearer TOKEN", or as the password with any username. This command line reads it from the environment variable KAPACITOR_TOKEN.`,
   examples: [

@@ -40,7 +40,7 @@ const PERMISSIONS = ["read", "respond", "api", "config_api", "write_points", "po
 export const user: Command = command({
   name: "user",
   summary: "Manage API users and their permissions.",
-  description: `These commands require [auth] to be enabled. Only administrators can change users.
+  description: `To change users, run these commands on the server's host, or as an administrator.
 
 In an encrypted cluster, users are valid on all members. A user is local to one member if it was created before that member joined, or while the cluster was not encrypted. Use the share command to make such a user valid everywhere.
 

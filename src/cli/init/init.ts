@@ -10,6 +10,7 @@ import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
+import { signInLink } from "#domain/http/operator-file.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { splitAtPort } from "#lib/host-port.ts";
 import type { Parsed } from "../arguments/definitions.ts";
@@ -97,12 +98,20 @@ async function run(args: Parsed<typeof INIT_ARGS>, shell: InitShell): Promise<nu
   const { isRunning, message } = await startDaemon(startOptions);
   await printStatus(shell, isRunning ? "success" : "error", message);
   if (!isRunning) return 1;
-  await printStatus(
-    shell,
-    "info",
-    `${webUiUrl(config)} is the web UI, which shows firing alerts and who was notified`,
-  );
+  if (config.http["ui-enabled"])
+    await printStatus(shell, "info", await webUiText(config, startOptions.url));
   return 0;
+}
+
+async function webUiText(config: DaemonConfig, url: string): Promise<string> {
+  const { ApiClient } = await import("../api-client/api.ts");
+  // The certificate is rarely valid for localhost.
+  const api = new ApiClient({ url, skipVerify: true });
+  const link = await api.call("POST /sessions/links").catch(() => undefined);
+  const base = link?.["public-url"] ?? webUiUrl(config);
+  return link === undefined
+    ? `the web UI is at ${base}; to sign in, run \`kapacitor sign-in\``
+    : `open ${signInLink(base, link.secret)} within ten minutes to sign in to the web UI; \`kapacitor sign-in\` prints a new link`;
 }
 
 /** Errors go to standard error, and progress to standard output. */

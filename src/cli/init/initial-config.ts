@@ -77,7 +77,7 @@ function dataPaths({ database, recordings }: Answers): string {
 function http({ isShared }: Answers): string {
   return isShared
     ? `[http]
-  # Until authentication is enabled, anyone who can reach this port can change rules: see \`kapacitor help authentication\`.
+  # Anyone who can reach this port can send data. Everything else needs credentials: see \`kapacitor help authentication\`.
   bind-address = ":${API_PORT}"
 `
     : `[http]

@@ -11,8 +11,8 @@ export const PERSON_FLAG = string(
 );
 
 export async function ownPerson({ api, environment }: CommandContext): Promise<string> {
-  const { authentication, name, person } = await api.call("GET /sessions");
-  if (!authentication || name === "") return userName(environment);
+  const { name, operator, person } = await api.call("GET /sessions");
+  if (name === "" || operator) return userName(environment);
   if (person !== undefined) return person;
   throw new Error(`user ${name} is not linked to a person on call; ask an administrator`);
 }

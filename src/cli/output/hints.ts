@@ -13,10 +13,6 @@ const LIST_ALERTS = "kapacitor alert list -all shows alerts with their topics";
 const BY_CODE: ReadonlyMap<string, string> = new Map<ApiErrorCode | "ECONNREFUSED", string>([
   ["ECONNREFUSED", "start kapacitord on that host: kapacitord &, or systemctl start kapacitor"],
   ["alert-not-firing", LIST_ALERTS],
-  [
-    "auth-disabled",
-    "set enabled = true in the [auth] section of the configuration, and restart the daemon",
-  ],
   ["silence-end", "set a duration, for example -for 2h"],
   ["unknown-rota", "kapacitor oncall shows all rotas"],
 ]);

@@ -114,6 +114,7 @@ export function pageScript(): void {
     });
   }
 
+  if (location.hash !== "") void request("POST", `sign-in/${location.hash.slice(1)}`);
   const poll = (): void => void refresh().finally(() => setTimeout(poll, POLL_MS));
   poll();
 }

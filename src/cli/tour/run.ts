@@ -51,12 +51,14 @@ async function serveTour(
   await using server = await TourServer.start(directory, ports.http, stopped);
   const company = new Company(server);
   const page = renderPage({ serverUrl: server.url, directory, files });
-  site.reload({ fetch: tourSite(page, company, server) });
+  const secret = crypto.randomUUID();
+  site.reload({ fetch: tourSite(page, company, server, secret) });
   await server.apply("alerts");
   await company.open();
 
-  report(context, { url, "server-url": server.url }, [
-    `Open ${url} to take the tour. Press Ctrl-C to stop it and remove its files.`,
+  const link = `${url}/#${secret}`;
+  report(context, { url, link, "server-url": server.url }, [
+    `Open ${link} to take the tour. Press Ctrl-C to stop it and remove its files.`,
   ]);
   while (!stopped.aborted) {
     server.assertRunning();

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Server, Subprocess } from "bun";
 import { type ApiClient, createClient } from "#api/client.ts";
 import { PREFERENCES } from "#config/preferences.ts";
+import { OPERATOR_FILE, parseOperatorFile } from "#domain/http/operator-file.ts";
 import { SERVICES } from "#domain/service-names.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 
@@ -140,10 +141,29 @@ export class TourServer implements AsyncDisposable {
   async send(method: string, path: string, body?: string): Promise<Response> {
     const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
     // `false` stops the runtime from reading the proxy variables.
-    const init = Object.assign({ method, body: body ?? null, signal }, { proxy: false as const });
+    const init = {
+      method,
+      body: body ?? null,
+      headers: this.#credentials(),
+      signal,
+      proxy: false as const,
+    };
     const response = await fetch(`${this.url}/kapacitor/v1${path}`, init);
     if (!response.ok) throw new Error(`${method} ${path}: ${await response.text()}`);
     return response;
+  }
+
+  /** Opens a session as the server's owner, and returns its `Set-Cookie` values. */
+  async signIn(): Promise<readonly string[]> {
+    const { secret } = await this.api.call("POST /sessions/links");
+    const { headers } = await this.send("POST", "/owner-sessions", JSON.stringify({ secret }));
+    return headers.getSetCookie().map((cookie) => `${cookie}; Path=/kapacitor/v1`);
+  }
+
+  /** Throws until the server listens. */
+  #credentials(): Record<string, string> {
+    const file = readFileSync(join(this.#directory, "data", OPERATOR_FILE), "utf8");
+    return { Authorization: `Bearer ${parseOperatorFile(file)?.token}` };
   }
 
   assertRunning(): void {

@@ -18,10 +18,12 @@ export interface Feed {
   readonly pushes: readonly Push[];
 }
 
+/** `secret` is in the link that the tour prints, and signs its visitor in to the server. */
 export function tourSite(
   page: Page,
   company: Company,
   server: TourServer,
+  secret: string,
 ): (request: Request) => Promise<Response> {
   const pushes = new Pushes();
 
@@ -43,6 +45,14 @@ export function tourSite(
     const route = `${request.method} ${new URL(request.url).pathname}`;
     if (route === "GET /") return new Response(page.html, { headers: page.headers });
     if (route === "GET /state") return Response.json(await state());
+    if (route === `POST /sign-in/${secret}`) {
+      // Browsers share cookies among the ports of a host.
+      const headers = (await server.signIn()).map((cookie): [string, string] => [
+        "Set-Cookie",
+        cookie,
+      ]);
+      return new Response(null, { status: 204, headers });
+    }
     if (route === "POST /ntfy") return pushes.receive(request);
     const action = ACTIONS.find((name) => route === `POST /actions/${name}`);
     if (action === undefined) return new Response("Not found.\n", { status: 404 });

@@ -23,6 +23,7 @@ import {
   isExcluded,
   isNewer,
   type KeyState,
+  keyProof,
   NO_KEY,
   type Removal,
   versionOf,
@@ -41,6 +42,7 @@ export interface KeyChangesDeps {
   readonly keys: KeyStore;
   readonly sync: KeySync;
   isForgotten(member: Entry["id"]): boolean;
+  isUpgraded(): boolean;
 }
 
 export class KeyChanges {
@@ -97,7 +99,7 @@ export class KeyChanges {
     // The change must supersede the newest state, which this member may have missed.
     await this.#exchangeWithSome(this.#others().filter(({ rank }) => rank === ALIVE));
     await keys.update(clusterId, (state) => {
-      if (!isEncrypted && state.key === null) return undefined;
+      if (!isEncrypted && state.key === null && state.serial > 0) return undefined;
       return beginChange(state, isEncrypted ? generateKey() : null, this.#removals(state));
     });
     if (!(await this.finish(waitMs))) {
@@ -137,7 +139,9 @@ export class KeyChanges {
   #hasWork(): boolean {
     const { state, isConfigured } = this.#deps.keys;
     if (isConfigured) return state.serial > 0 && this.#others().every((e) => !publicKeyOf(e));
-    return state.stage !== "done" || this.#isKnownToRemoved(state);
+    return (
+      state.stage !== "done" || this.#isKnownToRemoved(state) || this.#wasNeverEncrypted(state)
+    );
   }
 
   /**
@@ -149,15 +153,21 @@ export class KeyChanges {
     return [...this.#deps.swim.entries()].some((e) => e.rank === REMOVED && !isExcluded(state, e));
   }
 
-  #removals({ excluded }: KeyState): readonly Removal[] {
-    const { swim } = this.#deps;
-    const epochs = new Map(excluded.map(({ id, epoch }) => [id, epoch]));
-    for (const { id, epoch, rank } of swim.entries()) {
-      const known = epochs.get(id) ?? -1;
-      if (rank === REMOVED) epochs.set(id, Math.max(epoch, known));
-      else if (epoch > known) epochs.delete(id);
+  #removals({ excluded, key }: KeyState): readonly Removal[] {
+    const removals = new Map(excluded.map((removal) => [removal.id, removal]));
+    for (const { id, epoch, rank } of this.#deps.swim.entries()) {
+      if (epoch <= (removals.get(id)?.epoch ?? -1)) continue;
+      if (rank === REMOVED) removals.set(id, { id, epoch, ...(key && { proof: keyProof(key) }) });
+      else removals.delete(id);
     }
-    return [...epochs].map(([id, epoch]) => ({ id, epoch }));
+    return [...removals.values()];
+  }
+
+  /** `member decrypt` raises the serial number, so 0 means that the owner has never chosen. */
+  #wasNeverEncrypted({ serial }: KeyState): boolean {
+    const { isUpgraded, keys, swim } = this.#deps;
+    if (serial > 0 || !swim.initialized || keys.configured.encryptionKeys.length > 0) return false;
+    return isUpgraded() && this.#others().every((entry) => publicKeyOf(entry) !== undefined);
   }
 
   /** Works until nothing is left to do. Never rejects. */
@@ -191,7 +201,12 @@ export class KeyChanges {
       keys.update(clusterId, (now) => (now === state && !this.#closed ? next : undefined));
     // All members have switched to configured keys.
     if (keys.isConfigured) return replace(NO_KEY);
-    if (this.#isKnownToRemoved(state)) {
+    if (this.#wasNeverEncrypted(state)) {
+      // Another member may know of a `member decrypt`.
+      await this.#exchangeWithSome(this.#others().filter(({ rank }) => rank === ALIVE));
+      if (keys.state === state) this.#deps.log.info("encrypting the traffic between members");
+    }
+    if (this.#isKnownToRemoved(state) || this.#wasNeverEncrypted(state)) {
       return replace(beginChange(state, generateKey(), this.#removals(state)));
     }
     await this.#spread(state);

@@ -21,7 +21,8 @@ export type KeyStage = (typeof STAGES)[number];
 /** 32 bytes in base64url. */
 export const KeyText = Type.String({ pattern: "^[\\w-]{43}$" });
 
-const Removal = Type.Object({ id: Text, epoch: Count });
+/** `proof` is the `keyProof` of the last key that the member had, with which it can be added again. */
+const Removal = Type.Object({ id: Text, epoch: Count, proof: Type.Optional(Text) });
 export type Removal = Static<typeof Removal>;
 
 export const KeyState = Type.Object({
@@ -99,6 +100,15 @@ export function versionOf({ serial, key, stage }: KeyState): KeyVersion {
   // Among concurrent changes, the empty digest makes turning encryption off lose.
   const digest = key === null ? "" : createHash("sha256").update(`order ${key}`).digest("hex");
   return { serial, digest, stage };
+}
+
+/** Shows that its holder knows or has known the key. It never travels unencrypted. */
+export function keyProof(key: string): string {
+  return createHash("sha256").update(`former key ${key}`).digest("base64url");
+}
+
+export function keyProofsOf(state: KeyState): readonly string[] {
+  return [...keysOf(state).map(keyProof), ...state.excluded.flatMap(({ proof }) => proof ?? [])];
 }
 
 export function isNewer(a: KeyVersion, b: KeyVersion): boolean {

@@ -19,8 +19,6 @@ export interface UpdateAction {
 export interface Target {
   readonly section: string;
   readonly element: string | undefined;
-  /** The change must not name a new file, or send a stored secret to another address. */
-  readonly isFromOtherHost?: boolean;
 }
 
 /** An invalid action. The caller adds the prefix `failed to apply update: `. */

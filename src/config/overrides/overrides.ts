@@ -6,12 +6,10 @@
  * is logged and skipped, because a daemon that does not start sends no alerts.
  */
 
-import { ownHostOnly } from "#domain/http/own-host.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { isTinyDuration } from "#lib/duration.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import { forbidden } from "#lib/request-error.ts";
 import type { DaemonConfig } from "../daemon-config.ts";
 import { UPDATES_WAITING_MAX } from "../limits.ts";
 import { declaredSections, deepFreeze } from "../load.ts";
@@ -24,7 +22,6 @@ import {
   OverrideError,
   unknownOptions,
 } from "./apply-overrides.ts";
-import { discoveryUse, newHostUse } from "./host-uses.ts";
 import {
   ActionError,
   changedElement,
@@ -277,13 +274,6 @@ export class ConfigService {
           error: `failed to override configuration ${path}: ${error.message}`,
         };
       throw error;
-    }
-    if (target.isFromOtherHost) {
-      const known = [this.#base, this.#current].map((one) => Reflect.get(one, section.name));
-      const use =
-        newHostUse(section, { known, next: value }, action) ??
-        discoveryUse(this.#current, section, [known[1], value]);
-      if (use !== undefined) throw forbidden(`${path}: ${ownHostOnly(use)}`);
     }
     if (this.#overrides.isNoOp(changes)) {
       stored?.(changes);

@@ -154,11 +154,11 @@ export const http = defineSection({
       doc: "Address at which other members and InfluxDB reach the API, as host:port. Set it behind NAT or port mapping. Default: `hostname` with the port of `bind-address`.",
     }),
     "auth-enabled": flag(false, {
-      doc: "Require authentication. InfluxDB subscriptions then authenticate with generated tokens.",
+      doc: "Also require credentials from senders of points and alerts, and for `/metrics`. InfluxDB subscriptions then authenticate with generated tokens.",
     }),
-    "anonymous-access": text("full", {
-      oneOf: ["full", "alerts", "unrestricted"],
-      doc: "What clients may do while `auth-enabled` is false. With `full`, only clients on the server's own host can add programs and file paths, take secrets, and change the cluster's members. With `unrestricted`, all hosts can. With `alerts`, clients have only the permissions `respond` and `post_alerts`. They can also make the server reload its files.",
+    "anonymous-access": text("send", {
+      oneOf: ["send", "alerts", "unrestricted", "full"],
+      doc: "What needs no credentials while `auth-enabled` is false. With `send`, clients can write points, post alerts and check-ins, read `/metrics`, and make the server reload its files. `alerts` adds the permission `respond`, and `unrestricted` allows everything. `full` means `send`.",
     }),
     "log-enabled": flag(true, { doc: "Log requests." }),
     "log-routine-requests": flag(false, {
@@ -457,9 +457,7 @@ export const auth = defineSection({
   doc: "Local users and their permissions.",
   fields: {
     enabled: flag(false, {
-      doc:
-        "Check the passwords and permissions of local users. Use it together with `auth-enabled` in the [http] section. " +
-        "Until the first administrator exists, `kapacitor user add NAME -admin` works without credentials on the server itself.",
+      doc: "Set it together with `auth-enabled` in the [http] section, where it would otherwise let agents write with any password. Users and tokens also work without either key.",
     }),
     "cache-expiration": duration(0, {
       doc: "How long verified credentials are cached. Default: 10m.",

@@ -54,7 +54,7 @@ const fields = {
     doc: "Maximum total size of the values in a result, in bytes. A query that returns more fails.",
   }),
   tls: flag(false, {
-    doc: "Require TLS for PostgreSQL and MySQL, and verify the certificate. If false, TLS is used without verification if the database offers it. For the other database types, use an https:// URL instead.",
+    doc: "Require TLS for PostgreSQL and MySQL, and verify the certificate. `ssl-ca` and `ssl-cert` imply this. Otherwise, TLS is used without verification if the database offers it. For the other database types, use an https:// URL instead.",
   }),
   "allow-public-key-retrieval": flag(false, {
     later: true,

@@ -1,5 +1,6 @@
 /** Opens the HTTP API and the internal statistics. */
 
+import { OperatorToken } from "#auth/operator-token.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { advertisedApiAddress, milliseconds } from "#config/cluster-settings.ts";
 import { splitAddress } from "#config/sections/shared.ts";
@@ -7,9 +8,10 @@ import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { TaskCost } from "#engine/ports.ts";
 import type { EdgeCount } from "#engine/runtime/stats.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { apiWarnings, checksUsers, usersState } from "#health/doctor/api-exposure.ts";
+import { anonymousAccess, apiWarnings } from "#health/doctor/api-exposure.ts";
 import { createApp } from "#http/app.ts";
 import { statisticsOf } from "#http/metrics/statistics.ts";
+import { isOpen } from "#http/middleware/access.ts";
 import { listen } from "#http/server.ts";
 import { serviceTestsOf } from "#http/service-tests/service-tester.ts";
 import type { HttpServices } from "#http/services.ts";
@@ -46,7 +48,7 @@ import type { Subscribing } from "./subscriptions.ts";
 /** All components of the daemon that the API uses. */
 export interface ApiDeps
   extends Features,
-    Pick<HttpServices, "doctor" | "load" | "settingsChanges"> {
+    Pick<HttpServices, "doctor" | "load" | "refusedClients" | "settingsChanges"> {
   readonly remoteWrite: { isUsed: boolean };
   readonly rejectedWrites: NonNullable<HttpServices["rejectedWrites"]>;
   readonly rejectedAlerts: NonNullable<HttpServices["rejectedAlerts"]>;
@@ -71,7 +73,8 @@ export async function openApi(
   closers: Closers,
 ): Promise<HttpServices> {
   const { config, run, log } = parts.base;
-  const services = apiServices(parts);
+  const operatorToken = new OperatorToken(config.data_dir);
+  const services = apiServices(parts, operatorToken);
   if (config.stats.enabled) openStats(parts, services, closers);
   const address = splitAddress(config.http["bind-address"]);
   const listening = await binding("tcp", address, () =>
@@ -81,6 +84,7 @@ export async function openApi(
     listening.close(milliseconds(config.http["shutdown-timeout"]), (ms) => sleep(run.clock, ms)),
   );
   const httpLog = log.with({ service: "http" });
+  operatorToken.renew(listening, run.random, httpLog);
   if (tls !== undefined) {
     const watch = ({ cert }: ServerTls): void =>
       parts.base.certificates.record("http.https-certificate", cert);
@@ -103,12 +107,13 @@ export async function openApi(
     addr: `${address.host}:${listening.port}`,
     protocol: tls === undefined ? "http" : "https",
   });
-  for (const warning of apiWarnings(config, listening.port, usersState(config, parts.users)))
-    log.warn(warning, { service: "http" });
+  for (const warning of apiWarnings(config, listening.port)) httpLog.warn(warning);
+  if (config.http["ui-enabled"] && !isOpen(services) && !parts.users.hasAdmin())
+    httpLog.info("to open the web UI, run this on the server's host: kapacitor sign-in");
   return services;
 }
 
-function apiServices(parts: ApiDeps): HttpServices {
+function apiServices(parts: ApiDeps, operatorToken: OperatorToken): HttpServices {
   const {
     base,
     alerting,
@@ -196,6 +201,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     suggestions: new SuggestionCache(clock),
     membership: cluster.membership,
     joinTokens: cluster.joinTokens,
+    consentToJoin: cluster.consentToJoin,
     suspension: cluster.suspension,
     doctor: parts.doctor,
     isEncrypted: () => cluster.rpc.isEncrypted(),
@@ -205,9 +211,9 @@ function apiServices(parts: ApiDeps): HttpServices {
     config: overrides,
     sharedOverrides: parts.sharedOverrides,
     settingsChanges: parts.settingsChanges,
-    get users() {
-      return checksUsers(config, parts.users) ? parts.users : undefined;
-    },
+    users: parts.users,
+    operatorToken,
+    refusedClients: parts.refusedClients,
     subscriptions: {
       count: () => subscriptions.count,
       relink: () => subscriptions.relink(),
@@ -216,7 +222,6 @@ function apiServices(parts: ApiDeps): HttpServices {
       originOf: (sender, policy) => subscriptions.outages.recordWrite(sender, policy),
       spoolFor: (policy) => (subscriptions.isSubscribed(policy) ? subscribing.spool : undefined),
       permissionOf: (token) => tokens.permission(token),
-      hasTokens: () => !tokens.isEmpty,
     },
     udfs: engine.udfs,
     metrics: engine.outside.prometheus,
@@ -250,8 +255,8 @@ function apiServices(parts: ApiDeps): HttpServices {
       logEnabled: config.http["log-enabled"],
       omitsRoutineRequests: !config.http["log-routine-requests"],
       authEnabled: config.http["auth-enabled"],
-      trustsAllHosts: config.http["anonymous-access"] === "unrestricted",
-      limitsAnonymous: config.http["anonymous-access"] === "alerts",
+      anonymousAccess: anonymousAccess(config),
+      checksPasswords: config.auth.enabled,
       alertmanager: base.run.alertmanager,
       pprofEnabled: config.http["pprof-enabled"],
       sharedSecret: config.http["shared-secret"],

@@ -25,6 +25,7 @@ import { LOG_KINDS } from "#delivery/log/log-rows.ts";
 import { probedHosts } from "#delivery/queue/probed-hosts-table.ts";
 import { chatMessages } from "#delivery/receivers/chat/chat-message.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
+import { refusalNoticeTable } from "#health/checks/refused-clients.ts";
 import { backupTimes } from "#health/doctor/production.ts";
 import {
   backupSettings,
@@ -125,6 +126,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...REPLICATION_KINDS,
   suspensionTable,
   joinHistoryTable,
+  refusalNoticeTable,
   healthIssueKind,
   tokenUseKind,
   sourceAges,

@@ -1,6 +1,5 @@
 /** Opens `[email-input]`. It is imported only if that section is enabled. */
 
-import { ConfigError } from "#config/config-error.ts";
 import { splitAddress } from "#config/sections/shared.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { HttpServices } from "#http/services.ts";
@@ -24,11 +23,6 @@ export async function openEmailInput(
   services: HttpServices,
   closers: Closers,
 ): Promise<void> {
-  if (services.users === undefined)
-    throw new ConfigError(
-      "section [email-input]: its addresses are tokens, so set [auth] enabled = true",
-      { section: "email-input", key: "enabled" },
-    );
   const log = services.log.with({ service: "email-input" });
   const address = splitAddress(config["email-input"]["bind-address"]);
   const tls = emailTls(config);

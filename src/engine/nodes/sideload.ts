@@ -54,10 +54,6 @@ export const sideload = defineNode<Options>({
         .flatMap((name) => new Calls(calls).all(name))
         .map((args) => argument(args, 0, "string").value),
   },
-  hostUses(node) {
-    const calls = new Calls(node.calls);
-    return [`sideloading ${JSON.stringify([calls.string("source"), calls.strings("order")])}`];
-  },
   doc: "Adds fields and tags from external files. The tags of each point determine which files are used.",
   properties: [
     value(

@@ -42,7 +42,6 @@ type AggregateOptions = Partial<Static<typeof options>>;
 
 export const aggregate = defineHandler<AggregateOptions>({
   kind: "aggregate",
-  hostUses: "none",
   goType: "*alert.AggregateHandlerConfig",
   doc: "Collects the events of each interval and publishes one summary event to another topic.",
   options,

@@ -67,7 +67,6 @@ type AlertaOptions = Given<typeof options>;
 
 export const alerta = defineService({
   kind: "alerta",
-  hostUses: "none",
   doc: "Sends an alert to Alerta.",
   section: { doc: "Connection to Alerta.", shared: ["insecure-skip-verify"] },
   options,

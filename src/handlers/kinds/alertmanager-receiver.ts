@@ -11,7 +11,6 @@ import {
   type IntegrationOptions,
   serviceEntryOf,
 } from "#alertmanager/integration.ts";
-import { integrationUses } from "../alertmanager/host-uses.ts";
 import { type Adapter, withSecretVariables } from "../alertmanager/secret-variables.ts";
 
 type Options = Partial<IntegrationOptions>;
@@ -30,7 +29,6 @@ const templateFile = optionsSchema({
 
 export const alertmanagerReceiver = defineHandler<Options>({
   kind: INTEGRATION_KIND,
-  hostUses: integrationUses,
   doc: "Sends notifications like one integration of a receiver in alertmanager.yml.",
   options: optionsSchema({
     type: option.text("Type of the integration, such as `slack` for an entry of `slack_configs`."),

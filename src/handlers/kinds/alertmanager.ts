@@ -36,7 +36,6 @@ const CONTRACT: Contract = {
 
 export const alertmanager = defineService({
   kind: "alertmanager",
-  hostUses: "none",
   doc: "Sends alerts to Prometheus Alertmanager and resolves them there.",
   section: {
     doc: "Connection to Prometheus Alertmanager.",

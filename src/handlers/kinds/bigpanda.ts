@@ -22,7 +22,6 @@ const CONTRACT = {
 
 export const bigpanda = defineService({
   kind: "bigpanda",
-  hostUses: ({ url }) => (url ? [`sending the token of [bigpanda] to ${url}`] : []),
   doc: "Sends an alert to BigPanda.",
   tick: "bigPanda",
   section: {

@@ -53,7 +53,6 @@ const MENTION = /<@[!&]?\d+>|(?<![\w.-])@(?:everyone|here)(?![\w-]|\.\w)/g;
 
 export const discord = defineService({
   kind: "discord",
-  hostUses: "none",
   doc: "Posts the message to a Discord channel.",
   section: {
     doc: "Discord webhooks.",

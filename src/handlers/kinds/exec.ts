@@ -27,7 +27,6 @@ const EXIT_TEMPORARY_FAILURE = 75;
 
 export const exec = defineService({
   kind: "exec",
-  hostUses: ({ prog = "", args = [] }) => [`running ${JSON.stringify([prog, ...args])}`],
   goType: "*alert.ExecHandlerConfig",
   doc: "Runs a program and passes the event as JSON on standard input.",
   tick: { name: "exec", params: ["string"], rest: "string" },

@@ -35,7 +35,6 @@ const CONTRACT: Contract = {
 
 export const googlechat = defineService({
   kind: "googlechat",
-  hostUses: "none",
   doc: "Posts the message to a Google Chat space.",
   tick: "googleChat",
   section: { doc: "Connection to a Google Chat space.", shared: ["global", "state-changes-only"] },

@@ -17,7 +17,6 @@ const CONTRACT = {
 
 export const hipchat = defineService({
   kind: "hipchat",
-  hostUses: "none",
   doc: "Notifies a HipChat room.",
   tick: "hipChat",
   section: { doc: "HipChat rooms.", shared: ["global", "state-changes-only"] },

@@ -63,7 +63,6 @@ const clients = new SharedClients<KafkaSettings, KafkaClient>(
 
 export const kafka = defineService({
   kind: "kafka",
-  hostUses: "none",
   doc: "Writes the event to a Kafka topic.",
   options,
   isForPrograms: true,

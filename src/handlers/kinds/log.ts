@@ -16,9 +16,6 @@ const DEFAULT_MODE = 0o600;
 
 export const log = defineService({
   kind: "log",
-  hostUses: ({ path = "", mode = DEFAULT_MODE }) => [
-    `writing ${JSON.stringify(path)} with mode ${mode.toString(8)}`,
-  ],
   goType: "*alert.LogHandlerConfig",
   doc: "Appends the event to a file as one line of JSON.",
   tick: { name: "log", params: ["string"] },

@@ -33,7 +33,6 @@ const MENTION = /(?<![\w./-])@[a-z][\w.-]*\w/gi;
 
 export const mattermost = defineService({
   kind: "mattermost",
-  hostUses: "none",
   doc: "Posts the message to a Mattermost channel.",
   section: {
     doc: "Connection to a Mattermost channel.",

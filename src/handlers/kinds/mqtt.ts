@@ -77,7 +77,6 @@ const clients = new SharedClients<MqttSettings, MqttClient>(
 
 export const mqtt = defineService({
   kind: "mqtt",
-  hostUses: "none",
   doc: "Publishes the message to an MQTT topic.",
   tick: { name: "mqtt", goType: "MQTTHandler", params: ["string"] },
   options,

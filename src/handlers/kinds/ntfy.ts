@@ -41,7 +41,6 @@ const CONTRACT: Contract = {
 
 export const ntfy = defineService({
   kind: "ntfy",
-  hostUses: "none",
   doc: "Publishes the message to an ntfy topic.",
   section: {
     doc: "Push notifications through ntfy.",

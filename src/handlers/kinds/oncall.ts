@@ -20,7 +20,6 @@ interface OnCallOptions {
 
 export const oncall = defineHandler<OnCallOptions>({
   kind: "oncall",
-  hostUses: "none",
   doc: "Notifies the person on call through their contact methods, and escalates until the alert is acknowledged.",
   options: optionsSchema({
     rota: option.text("ID of the rota (on-call schedule).", { isDestination: true }),

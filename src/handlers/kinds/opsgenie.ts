@@ -88,7 +88,6 @@ function alertTest(message: string, more: object = {}): ServiceTest {
 
 export const opsgenie = defineService({
   kind: "opsgenie",
-  hostUses: "none",
   doc: "Creates OpsGenie alerts (alert API v1).",
   tick: "opsGenie",
   section: { doc: "Connection to OpsGenie (Alert API v1).", shared: ["global"] },
@@ -182,7 +181,6 @@ function alertService(
 ): HandlerKind {
   const { service, url, onRecovery, ...declaration } = what;
   return defineService({
-    hostUses: "none",
     ...declaration,
     options: {
       ...alertOptions(url),

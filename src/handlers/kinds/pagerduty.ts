@@ -54,7 +54,6 @@ export const CONTRACT_V2 = {
 
 export const pagerduty = defineService({
   kind: "pagerduty",
-  hostUses: "none",
   doc: "Triggers and resolves PagerDuty incidents through the legacy Events API v1.",
   tick: "pagerDuty",
   section: {
@@ -127,7 +126,6 @@ const LINK_PROPERTY: CustomProperty = {
 
 export const pagerduty2 = defineService({
   kind: "pagerduty2",
-  hostUses: "none",
   doc: "Triggers and resolves PagerDuty incidents through the Events API v2.",
   tick: "pagerDuty2",
   section: { doc: "Connection to PagerDuty (Events API v2).", shared: ["global"] },

@@ -64,7 +64,6 @@ const RESPONSE_CAPTURE = { true: "all", false: "nothing", undefined: "start" } a
 
 export const post = defineService({
   kind: "post",
-  hostUses: "none",
   goType: "*httppost.HandlerConfig",
   doc: "Sends the event to a webhook with an HTTP POST request.",
   tick: { name: "post", goType: "AlertHTTPPostHandler", params: ["string"], optional: 1 },

@@ -16,7 +16,6 @@ const options = optionsSchema({
 
 export const publish = defineHandler<Partial<Static<typeof options>>>({
   kind: "publish",
-  hostUses: "none",
   goType: "*alert.PublishHandlerConfig",
   doc: "Publishes the event to other topics.",
   options,

@@ -83,7 +83,6 @@ const EXPIRE_MAX_S = 10_800;
 
 export const pushover = defineService({
   kind: "pushover",
-  hostUses: "none",
   doc: "Sends a Pushover message.",
   section: { doc: "Connection to Pushover." },
   options,

@@ -30,7 +30,6 @@ const options = {
 
 export const sensu = defineService({
   kind: "sensu",
-  hostUses: "none",
   doc: "Sends a check result to Sensu.",
   section: { doc: "Connection to a Sensu client." },
   options,

@@ -21,7 +21,6 @@ const CONTRACT: Contract = {
 
 export const sensugo = defineService({
   kind: "sensugo",
-  hostUses: "none",
   doc: "Sends an event to Sensu Go.",
   tick: "sensuGo",
   section: { doc: "Connection to Sensu Go.", shared: ["global", "state-changes-only", "tls"] },

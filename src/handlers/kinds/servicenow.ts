@@ -78,8 +78,6 @@ const options = {
 
 export const servicenow = defineService({
   kind: "servicenow",
-  hostUses: ({ url, password }) =>
-    url && !password ? [`sending the password of [servicenow] to ${url}`] : [],
   doc: "Sends an event record to ServiceNow.",
   tick: "serviceNow",
   section: { doc: "Connection to ServiceNow.", shared: ["global", "state-changes-only"] },

@@ -81,7 +81,6 @@ const TITLE_MAX = 200;
 
 export const slack = defineService({
   kind: "slack",
-  hostUses: "none",
   doc: "Posts the message to a Slack channel.",
   section: {
     doc: "Slack webhooks and apps.",

@@ -77,7 +77,6 @@ const adding = (
 
 export const smtp = defineService({
   kind: "smtp",
-  hostUses: "none",
   doc: "Sends the event by email.",
   tick: { name: "email", rest: "string" },
   section: {

@@ -48,7 +48,6 @@ const TYPES = "cinst";
 
 export const snmptrap = defineService({
   kind: "snmptrap",
-  hostUses: "none",
   doc: "Sends the event as an SNMP trap.",
   tick: { name: "snmpTrap", goType: "SNMPTrapHandler", params: ["string"] },
   section: {

@@ -56,7 +56,6 @@ export const CONTRACT = {
 
 export const sns = defineService({
   kind: "sns",
-  hostUses: "none",
   doc: "Publishes the message to an Amazon SNS topic.",
   section: {
     doc: "Connection to Amazon SNS. Credentials are read only from this section.",

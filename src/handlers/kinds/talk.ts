@@ -9,7 +9,6 @@ const CONTRACT: Contract = { service: "Talk", account: ["url"] };
 
 export const talk = defineService({
   kind: "talk",
-  hostUses: "none",
   doc: "Posts the message to Talk.",
   section: { doc: "Connection to a Talk room." },
   options: {

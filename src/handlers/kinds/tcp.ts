@@ -11,7 +11,6 @@ import { hostAndPort, sendTcp } from "../tcp-sender.ts";
 
 export const tcp = defineService({
   kind: "tcp",
-  hostUses: "none",
   goType: "*alert.TCPHandlerConfig",
   doc: "Sends the event as JSON over TCP.",
   tick: { name: "tcp", params: ["string"] },

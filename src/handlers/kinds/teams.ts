@@ -46,7 +46,6 @@ const CONTEXT = { "@context": "http://schema.org/extensions" };
 
 export const teams = defineService({
   kind: "teams",
-  hostUses: "none",
   doc: "Posts a card to a Microsoft Teams channel through a workflow webhook.",
   section: {
     doc: "Connection to a Microsoft Teams channel.",

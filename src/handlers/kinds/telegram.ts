@@ -56,7 +56,6 @@ const PARSE_MODE = formatOf("Markdown, MarkdownV2 or HTML", /^(markdown(v2)?|htm
 
 export const telegram = defineService({
   kind: "telegram",
-  hostUses: "none",
   doc: "Sends the message to a Telegram chat.",
   section: { doc: "Connection to a Telegram bot.", shared: ["global", "state-changes-only"] },
   options: {

@@ -85,7 +85,6 @@ const options = {
 
 export const twilio = defineService({
   kind: "twilio",
-  hostUses: "none",
   doc: "Sends a text message through Twilio, or makes a phone call that reads out the alert.",
   section: {
     doc: "Text messages and phone calls through Twilio.",

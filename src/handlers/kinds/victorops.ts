@@ -28,7 +28,6 @@ const REQUIRED = /^(message_type|entity_id|state_message|monitoring_tool)$/;
 
 export const victorops = defineService({
   kind: "victorops",
-  hostUses: "none",
   doc: "Opens and closes VictorOps incidents.",
   tick: "victorOps",
   section: { doc: "Connection to VictorOps (Splunk On-Call).", shared: ["global"] },

@@ -32,7 +32,6 @@ export const CONTRACT = {
 
 export const webex = defineService({
   kind: "webex",
-  hostUses: "none",
   doc: "Sends the message to a Webex space or person.",
   section: { doc: "Connection to Webex.", shared: ["global", "state-changes-only"] },
   options: {

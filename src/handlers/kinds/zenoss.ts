@@ -80,8 +80,6 @@ type ZenossOptions = Given<typeof options>;
 
 export const zenoss = defineService({
   kind: "zenoss",
-  hostUses: ({ url, password }) =>
-    url && !password ? [`sending the password of [zenoss] to ${url}`] : [],
   doc: "Sends an event to Zenoss.",
   section: { doc: "Connection to Zenoss.", shared: ["global", "state-changes-only"] },
   options,

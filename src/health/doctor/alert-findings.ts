@@ -5,6 +5,7 @@ import { HEALTH_LOSS_ADVICE } from "#delivery/reports/reach.ts";
 import { formatTime } from "#lib/time.ts";
 import type { OpenAlert, OpenAlerts } from "#orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
+import { REFUSED_ADVICE } from "../checks/refused-clients.ts";
 import { few } from "./few.ts";
 import { healthFindings } from "./health-findings.ts";
 import type { ClusterDoctor, DoctorReport, Problem } from "./report.ts";
@@ -57,12 +58,13 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
         ...(deps.rejectedAlerts?.() ?? []).map(rejectionFinding),
         ...dropped.map(droppedFinding),
         ...splitHostFindings(report),
+        ...refusedFindings(report),
         ...(await unfedRuleFindings(deps.clusterTasks)),
       ];
       const orphans = await orphanFindings(open, deps.orphans);
       return {
         ...report,
-        problems: [...report.problems, ...problems, ...orphans],
+        problems: [...report.problems, ...problems, ...orphans, ...unknownKindFindings(report)],
         ...(notes.length > 0 && { notes }),
       };
     },
@@ -101,6 +103,29 @@ function splitHostFindings({ members }: DoctorReport): readonly Problem[] {
   const advice =
     'set routing_tag = "host" in the Kafka output of Telegraf, and write the measurements that a rule combines to one topic';
   return [{ from: "all", to: "all", check: "source", problem, advice }];
+}
+
+/** Only notes, because anybody who can reach the API can cause one. */
+function refusedFindings({ members }: DoctorReport): readonly Problem[] {
+  return members.flatMap(({ apiAddress: to, setup }) =>
+    (setup?.status?.refused ?? []).map((client) => {
+      const problem = `it has refused ${client}, which sent no valid credentials`;
+      return { from: "all", to, check: "login", problem, advice: REFUSED_ADVICE, past: true };
+    }),
+  );
+}
+
+function unknownKindFindings({ members }: DoctorReport): readonly Problem[] {
+  const advice = "correct the flag, and restart the server";
+  return members.flatMap(({ apiAddress: to, setup }) =>
+    (setup?.status?.unknownKinds ?? []).map((problem) => ({
+      from: "all",
+      to,
+      check: "configuration",
+      problem,
+      advice,
+    })),
+  );
 }
 
 function lossFinding(problem: string): Problem {

@@ -7,6 +7,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { listOf, Marker, mapOf, Text } from "#lib/decoder.ts";
+import { OPEN_ADVICE } from "./api-exposure.ts";
 import { few } from "./few.ts";
 import { SetupInventory } from "./production.ts";
 import type { Problem } from "./report.ts";
@@ -64,8 +65,6 @@ export const Inventory = Type.Object({
   isOpen: Marker,
   /** Subscriptions whose protocol the API does not accept; absent for none. */
   protocolMismatches: Type.Optional(Names),
-  /** Authentication is on, and there is no administrator yet; absent otherwise. */
-  lacksAdmin: Marker,
   users: Type.Optional(UserInventory),
   setup: Type.Optional(SetupInventory),
   /** The paging settings that differ from those of a restored backup. */
@@ -164,13 +163,10 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
             to: name,
             check: "login",
             problem:
-              "[http] public-url is set, and anyone who can reach that address can change rules",
-            advice: OPEN_HINT,
+              "[http] public-url is set, and anyone who can reach that address needs no credentials",
+            advice: `${OPEN_ADVICE}, even if a proxy exposes only /ack/`,
           },
     ),
-    ...members
-      .filter(({ inventory }) => inventory.lacksAdmin)
-      .map(({ name }) => noAdministrator(name)),
     ...members.flatMap(({ name, inventory: { keyless } }) =>
       keyless === undefined
         ? []
@@ -196,17 +192,6 @@ export function inventoryProblems(members: readonly Member[]): readonly Problem[
   ];
 }
 
-function noAdministrator(member: string): Problem {
-  return {
-    from: member,
-    to: member,
-    check: "login",
-    problem:
-      "authentication is on and there is no administrator: any client on its machine, or behind a proxy there, may act as one",
-    advice: "set [auth] enabled = true, then run on that machine: kapacitor user add NAME -admin",
-  };
-}
-
 const ONE_RECEIVER: Problem = {
   from: "all",
   to: "all",
@@ -214,8 +199,6 @@ const ONE_RECEIVER: Problem = {
   problem: `all handlers of the topic ${HEALTH_TOPIC} use the same receiver: if it fails, nobody is notified`,
   advice: "add a handler with another receiver to the topic",
 };
-const OPEN_HINT =
-  "set [http] auth-enabled = true and add users, even if a proxy exposes only /ack/";
 const BEHIND_HINT =
   "add members with the same group, up to the number of partitions, or end a producer's open transaction; kapacitor_kafka_lag at /metrics shows the lag";
 const SILENT_HINT =

@@ -33,6 +33,10 @@ export const MemberStatus = Type.Object({
   unread: listOf(UnreadWrites, STATUS_ENTRIES_MAX),
   /** Hosts whose points arrive through several Kafka partitions. Absent if there are none. */
   splitHosts: Type.Optional(listOf(Text, STATUS_ENTRIES_MAX)),
+  /** The programs that the API has refused. Absent if there are none. */
+  refused: Type.Optional(listOf(Text, STATUS_ENTRIES_MAX)),
+  /** One sentence for each unknown name in `-disable-handlers`. */
+  unknownKinds: Type.Optional(listOf(Text, STATUS_ENTRIES_MAX)),
   /** `[http] public-url`, if it is a loopback address. */
   localUrl: Type.Optional(Text),
   /** Absent if the member sends none. */

@@ -48,7 +48,7 @@ const MEMBER_STEPS: Readonly<Record<string, MemberStep>> = {
   },
   authentication: {
     isDone: ({ config }) => config.http["auth-enabled"] && config.auth.enabled,
-    problem: "passwords are not required or not checked",
+    problem: "senders of points and alerts need no credentials",
     advice: "set [http] auth-enabled = true and [auth] enabled = true",
   },
   "sign-on": {

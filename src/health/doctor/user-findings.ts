@@ -5,6 +5,7 @@ import { hashOf } from "#auth/secret-token.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { listOf, Text } from "#lib/decoder.ts";
+import { OPEN_ADVICE } from "./api-exposure.ts";
 import { few } from "./few.ts";
 import type { Problem } from "./report.ts";
 
@@ -59,7 +60,7 @@ export function userProblems(members: readonly Member[]): readonly Problem[] {
     return [];
   const sharing = known.flatMap(({ name, shared }) => (shared ? { name, ...shared } : []));
   return [
-    ...(open.length > 0 ? [problem(open.join(", "), OPEN, OPEN_HINT)] : []),
+    ...(open.length > 0 ? [problem(open.join(", "), OPEN, OPEN_ADVICE)] : []),
     // `encryption-findings.ts` reports a cluster that cannot share users.
     ...(sharing.length < known.length
       ? []
@@ -68,7 +69,6 @@ export function userProblems(members: readonly Member[]): readonly Problem[] {
 }
 
 const OPEN = "it requires no credentials, although other members do";
-const OPEN_HINT = "set [http] auth-enabled = true and [auth] enabled = true, and restart it";
 
 function problem(to: string, text: string, advice: string): Problem {
   return { from: "all", to, check: "users", problem: text, advice };

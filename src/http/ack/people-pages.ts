@@ -10,6 +10,7 @@ import {
 } from "#oncall/notifications/shift-notification-event.ts";
 import { openIncidents } from "#oncall/open-incidents.ts";
 import { moveAlerts } from "#oncall/takeover.ts";
+import { isOpen } from "../middleware/access.ts";
 import type { Services } from "../services.ts";
 import { button, footer, htmlDocument, levelIcon, reply, text } from "./html.ts";
 
@@ -70,7 +71,7 @@ async function requestPage(
   const edit = await (action === "accept" ? oncall.swaps.accept(id) : oncall.swaps.end(id, person));
   if (edit.kind !== "done") return page("Nothing was changed", edit.error);
   if (action === "decline") return page("You have declined", "The schedule is unchanged.");
-  await moveAlerts(edit.value, services.settings.authEnabled, services);
+  await moveAlerts(edit.value, !isOpen(services), services);
   return page(
     "You are on call",
     `You cover ${shift}.`,

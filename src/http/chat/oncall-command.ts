@@ -13,6 +13,7 @@ import { sendPage } from "#oncall/manual-pages.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { nowAndNext } from "#oncall/shifts.ts";
 import { handleOf, slackIdsOf } from "#oncall/slack-members.ts";
+import { isPersonOutside } from "#teams/target-owners.ts";
 import { SLACK_LISTED_MAX } from "../limits.ts";
 import { presenter } from "../resources/events.ts";
 import { resultOf, timesOf } from "../resources/oncall.ts";
@@ -120,10 +121,16 @@ async function take(call: Call): Promise<Reply> {
   const [request] = duration === undefined ? requests(rota) : [];
   const swap = unwrapEdit(
     await (request === undefined
-      ? oncall.swaps.make({ rota, who: person.id, by: person.id, ...times })
+      ? oncall.swaps.make({
+          rota,
+          who: person.id,
+          by: person.id,
+          ...times,
+          isOutsider: isPersonOutside(rota, person.id, services),
+        })
       : oncall.swaps.accept(request.id)),
   );
-  const { alerts = [], warning } = await resultOf(swap, services);
+  const { alerts = [], warning } = await resultOf(swap, true, services);
   const lines = [
     `You are on call for ${rota} until ${timeFor(person, swap.until)}.`,
     ...alerts.map(({ topic, event }) => `${topic}/${event} is now acknowledged by you.`),

@@ -1,16 +1,17 @@
-/** Access control: applies an endpoint's access rule, in the router and on the direct path. */
+/**
+ * Access control: applies an endpoint's access rule, in the router and on the direct path.
+ *
+ * Senders need no credentials, and everybody else does. A client's address proves nothing, because
+ * a proxy or another account on this host has the same address as the owner.
+ */
 
-import type { AccessRule } from "#api/access.ts";
-import { isIngestion } from "#api/access.ts";
-import { administrator, isAllowed, type Principal } from "#auth/permissions.ts";
-import { ownHostOnly } from "#domain/http/own-host.ts";
-import { ApiError, asCoded } from "../errors.ts";
+import { type Access, type AccessRule, isIngestion } from "#api/access.ts";
+import { ANONYMOUS_NAME, administrator, isAllowed, type Principal } from "#auth/permissions.ts";
+import { ApiError } from "../errors.ts";
 import { V2_WRITE, V3_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 import { authenticate, authorize, basicOfToken } from "./authenticate.ts";
-import { proxyUser } from "./forwarded.ts";
-import { isDirectToLoopback, isFromOwnHost } from "./local-request.ts";
-import { pageUser } from "./page-session.ts";
+import { hasCredentials, refusalOf } from "./refusals.ts";
 import { belowRoot, type RequestPath } from "./request-path.ts";
 
 /** The client at the other end of the connection. */
@@ -19,8 +20,6 @@ export interface Peer {
   readonly address: string;
   /** The remote port of the connection. */
   readonly port?: number | undefined;
-  /** The client is on this machine. */
-  readonly isLocal: boolean;
   /** Whether the connection comes from one of `trusted-proxies`. Absent if that list is empty. */
   readonly isTrustedProxy?: boolean;
   keepOpen(): void;
@@ -34,82 +33,85 @@ export interface Visit {
   user: Principal;
 }
 
-/** The user of requests while authentication is disabled, unless `checkHost` limits it. */
-export const UNRESTRICTED = administrator("-");
-/** A client without credentials. */
-const ANONYMOUS: Principal = { name: "", isAdmin: false, permissions: [] };
+/** An anonymous client with `anonymous-access = "unrestricted"`. */
+const UNRESTRICTED = administrator(ANONYMOUS_NAME);
+/** A client of the session endpoints that has not signed in. */
+const SIGNED_OUT: Principal = { name: "", isAdmin: false, permissions: [] };
 /** A client whose credentials were not read. */
-const UNCHECKED: Principal = { ...ANONYMOUS, name: "-" };
-
+export const UNCHECKED: Principal = { ...SIGNED_OUT, name: ANONYMOUS_NAME };
+const SENDER: Principal = { ...UNCHECKED, permissions: ["write_points"] };
+/** An anonymous client with `anonymous-access = "alerts"`. */
 const RESPONDER: Principal = { ...UNCHECKED, permissions: ["respond", "post_alerts"] };
 
-/** False if every request has all permissions. */
-export function checksAccess({ settings }: Services): boolean {
-  return settings.authEnabled || settings.limitsAnonymous === true;
+type Uses = Services<"subscriptions" | "users">;
+
+/** True if reading needs no credentials. */
+export function isOpen({ settings }: Pick<Services, "settings">): boolean {
+  return !settings.authEnabled && settings.anonymousAccess !== "send";
 }
 
-function admitAnonymous({ access, allowsAnonymous }: AccessRule): Principal {
-  if (allowsAnonymous || isAllowed(RESPONDER, access)) return RESPONDER;
-  throw new ApiError(
-    403,
-    'not allowed with [http] anonymous-access = "alerts"; enable authentication to do more',
-    "compact",
-  );
+function ruleFor(rule: AccessRule, query: string): AccessRule {
+  if (rule.adminQuery === undefined) return rule;
+  const [name, value] = rule.adminQuery;
+  return new URLSearchParams(query).getAll(name).includes(value) ? { access: "admin" } : rule;
 }
 
-function ruleFor(rule: AccessRule, query: URLSearchParams): AccessRule {
-  const { adminQuery } = rule;
-  const isRaised = adminQuery !== undefined && query.getAll(adminQuery[0]).includes(adminQuery[1]);
-  return isRaised ? { access: "admin", hosts: "own" } : rule;
-}
-
-/** Applies the endpoint's `hosts`. Returns the user, marked if it is another host, or throws 403. */
-export function checkHost(
-  { request, target, peer, user }: Visit,
-  rule: AccessRule & { readonly method: string; readonly path: string },
+/**
+ * Returns the user of a request that needs no credentials. Any that it has are ignored, because
+ * agents often send InfluxDB's password. It is synchronous for the direct path of writes.
+ */
+export function uncheckedUser(
+  { access, allowsAnonymous, openFor }: AccessRule,
   { settings }: Services,
-): Principal {
-  if (settings.authEnabled || settings.trustsAllHosts || rule.hosts === undefined) return user;
-  const { hosts } = ruleFor(rule, new URLSearchParams(target.query));
-  if (hosts === "any" || isFromOwnHost(request, peer)) return user;
-  if (hosts === "by-content") return { ...user, isOtherHost: true };
-  throw new ApiError(403, ownHostOnly(`${rule.method} ${rule.path}`));
+): Principal | undefined {
+  if (access === "public" || access === "integration") return UNCHECKED;
+  if (!settings.authEnabled && access !== "operator") {
+    if (settings.anonymousAccess === "unrestricted") return UNRESTRICTED;
+    if (allowsAnonymous || isIngestion(access)) return SENDER;
+  }
+  return openFor === "profiling" && settings.pprofEnabled ? UNCHECKED : undefined;
 }
 
 /** Returns the user, or throws 401 or 403. */
 export async function checkAccess(
-  { request, target, peer }: Visit,
-  rule: AccessRule,
-  services: Services<"subscriptions">,
+  visit: Visit,
+  given: AccessRule,
+  services: Uses,
 ): Promise<Principal> {
-  const query = new URLSearchParams(target.query);
-  const { access, openFor } = ruleFor(rule, query);
-  if (access === "public" || access === "integration") return UNCHECKED;
-  if (openFor === "profiling" && services.settings.pprofEnabled) return UNCHECKED;
-  if (!services.settings.authEnabled) return admitAnonymous({ ...rule, access });
-  const authorization = request.headers.get("authorization");
-  if (access === "session" && authorization === null) {
-    const user = (await pageUser(request, services)) ?? proxyUser(request, peer, services.settings);
-    return typeof user === "object" ? user : ANONYMOUS;
-  }
-  const path = belowRoot(target.path);
-  const isV2 = path === V2_WRITE;
-  const isWrite = isIngestion(access);
-  const offered = {
-    authorization: isV2 || path === V3_WRITE ? basicOfToken(authorization) : authorization,
-    query,
-  };
-  const isLocal = (): boolean => peer.isLocal && isDirectToLoopback(request);
+  const rule = ruleFor(given, visit.target.query);
+  const unchecked = uncheckedUser(rule, services);
+  if (unchecked !== undefined) return unchecked;
+  const { access } = rule;
   try {
-    const user = await authenticate(
-      request,
-      offered,
-      { peer, isLocal, isWrite, openFor },
-      services,
-    );
-    authorize(user, access, request.method, path);
-    return user;
+    return await verifiedUser(visit, access, services);
   } catch (error) {
-    throw isV2 && error instanceof ApiError ? asCoded(error) : error;
+    if (!(error instanceof ApiError) || error.status === 503) throw error;
+    const { authEnabled, anonymousAccess } = services.settings;
+    if (!authEnabled && anonymousAccess === "alerts" && isAllowed(RESPONDER, access))
+      return RESPONDER;
+    if (access === "session" && !(authEnabled && hasCredentials(visit))) return SIGNED_OUT;
+    throw refusalOf(error, visit, access, services);
   }
+}
+
+async function verifiedUser(
+  { request, target, peer }: Visit,
+  access: Access,
+  services: Uses,
+): Promise<Principal> {
+  const path = belowRoot(target.path);
+  const authorization = request.headers.get("authorization");
+  const offered = {
+    authorization:
+      path === V2_WRITE || path === V3_WRITE ? basicOfToken(authorization) : authorization,
+    query: new URLSearchParams(target.query),
+  };
+  const user = await authenticate(
+    request,
+    offered,
+    { peer, isWrite: isIngestion(access) },
+    services,
+  );
+  authorize(user, access, request.method, path);
+  return user;
 }

@@ -1,22 +1,17 @@
-/**
- * Authenticates and authorizes requests.
- *
- * With a user store, every request needs credentials. The exception is creating a user or a join
- * token from this host while there is no administrator, so that enabling authentication locks
- * nobody out.
- *
- * Without a user store (`[auth]` is disabled), a username cannot be verified. It may write points,
- * so that agents keep working. Other requests must come from this host, and are rejected if a
- * shared secret or subscription token exists, because clients can use those instead.
- */
+/** Verifies the credentials of a request, and the permissions of its user. */
 
-import type { Access, AccessRule } from "#api/access.ts";
+import type { Access } from "#api/access.ts";
 import { isIngestion } from "#api/access.ts";
 import { readBearer } from "#auth/bearer.ts";
 import { type CredentialSources, readCredentials, SUBSCRIBER } from "#auth/credentials.ts";
-import { administrator, isAllowed, mayWriteTo, type Principal } from "#auth/permissions.ts";
+import {
+  administrator,
+  isAllowed,
+  mayWriteTo,
+  operatorWith,
+  type Principal,
+} from "#auth/permissions.ts";
 import { UserError } from "#auth/user-error.ts";
-import type { UserService } from "#auth/user-service.ts";
 import { ApiError, unauthorized } from "../errors.ts";
 import type { Services } from "../services.ts";
 import type { Peer } from "./access.ts";
@@ -25,13 +20,18 @@ import { pageUser } from "./page-session.ts";
 
 type Uses = Services<"subscriptions" | "users">;
 
+/**
+ * True with `auth-enabled` but without `[auth] enabled`, until there is a user. As in upstream,
+ * agents can then write under any name, and a JWT needs no user.
+ */
+export function ignoresPasswords({ settings, users }: Services<"users">): boolean {
+  return settings.authEnabled && !settings.checksPasswords && users.isUnused;
+}
+
 /** The origin of a request, and its purpose. */
 export interface Requester {
   readonly peer: Peer;
-  /** The request comes directly from this host, not through a proxy. */
-  isLocal(): boolean;
   readonly isWrite: boolean;
-  readonly openFor: AccessRule["openFor"];
 }
 
 /**
@@ -43,14 +43,9 @@ export async function authenticate(
   requester: Requester,
   services: Uses,
 ): Promise<Principal> {
-  const { users } = services;
-  const mayBeSetup = requester.openFor === "first-user" || requester.openFor === "first-join";
-  if (mayBeSetup && users !== undefined && (await isSetup(requester, users))) return SETUP_USER;
-  // Writes are exempt from CSRF checks, so they must not be authorized by the session cookie.
-  const sessionUser =
-    offered.authorization === null && !requester.isWrite
-      ? await pageUser(request, services)
-      : undefined;
+  // Writes are exempt from CSRF checks, so they must not be authorized by the session cookie. It
+  // comes before `Authorization`, which may be meant for a proxy.
+  const sessionUser = requester.isWrite ? undefined : await pageUser(request, services);
   if (sessionUser !== undefined) return sessionUser;
   const credentials = readCredentials(offered);
   // A proxy's sign-in is as exposed to CSRF as the cookie. A password or JWT that arrives with it
@@ -102,31 +97,9 @@ export function authorizeWrite(user: Principal, database: string): void {
   throw unauthorized(`${name} user is not authorized to write to database ${db}`);
 }
 
-/** It counts as local, so that it gains no rights if the member joins a cluster meanwhile. */
-const SETUP_USER: Principal = { ...administrator("-"), isLocal: true };
-
-/** True if a setup request needs no credentials. `resources/users.ts` logs the first user. */
-async function isSetup(requester: Requester, users: UserService): Promise<boolean> {
-  if (users.hasAdmin()) return false;
-  if (requester.openFor === "first-join")
-    return requester.isLocal() && users.sharing === "standalone";
-  const step = await users.firstAdminStep();
-  if (step === "closed") return false;
-  if (step === "elsewhere")
-    throw unauthorized(
-      "the administrators of this cluster are local to other members; run there: kapacitor user share NAME",
-    );
-  if (!requester.isLocal())
-    throw unauthorized(
-      "there is no administrator yet; create the first one on the daemon's host: kapacitor user add NAME -admin",
-    );
-  if (step === "open") return true;
-  const message = "this member has not received the cluster's users yet, try again later";
-  throw new ApiError(503, message, "compact");
-}
-
-function apiToken(token: string, { users }: Uses): Principal {
-  const user = users?.tokens.verify(token);
+function apiToken(token: string, { operatorToken, users }: Uses): Principal {
+  if (operatorToken.matches(token)) return operatorWith("token");
+  const user = users.tokens.verify(token);
   if (user === "expired") throw unauthorized("the API token has expired");
   if (user === undefined) throw unauthorized("invalid API token");
   return user;
@@ -136,7 +109,7 @@ async function bearer(token: string, services: Uses): Promise<Principal> {
   const { settings, clock, users } = services;
   const read = await readBearer(token, settings.sharedSecret, clock.now().ms);
   if (!read.ok) throw unauthorized(read.error);
-  if (users === undefined) return administrator(read.username);
+  if (ignoresPasswords(services)) return administrator(read.username);
   const user = users.get(read.username, "local");
   if (user === undefined) throw unauthorized("authorization failed");
   return user;
@@ -146,7 +119,7 @@ function subscriber(token: string, requester: Requester, services: Uses): Princi
   const permission = services.subscriptions.permissionOf(token);
   if (permission !== undefined)
     return { name: SUBSCRIBER, isAdmin: false, permissions: [permission] };
-  if (services.users === undefined) return unverifiedUser(SUBSCRIBER, requester, services);
+  if (ignoresPasswords(services)) return unverifiedUser(SUBSCRIBER, requester, services);
   throw unauthorized("invalid subscription token");
 }
 
@@ -155,15 +128,14 @@ async function login(
   requester: Requester,
   services: Uses,
 ): Promise<Principal> {
-  const { users } = services;
-  if (users === undefined && name !== "") return unverifiedUser(name, requester, services);
-  return checkedLogin(name, () => users?.verify(name, password, requester.peer.address));
+  if (ignoresPasswords(services) && name !== "") return unverifiedUser(name, requester, services);
+  return checkedLogin(name, () => services.users.verify(name, password, requester.peer.address));
 }
 
 /** Throws 401 for a wrong name or password, and 503 if too many password checks are queued. */
 export async function checkedLogin<T>(
   name: string,
-  verify: () => Promise<T | undefined> | undefined,
+  verify: () => Promise<T | undefined>,
 ): Promise<T> {
   if (name === "") throw unauthorized("username required");
   try {
@@ -175,14 +147,10 @@ export async function checkedLogin<T>(
   throw unauthorized("authorization failed");
 }
 
-/** Handles a username that cannot be verified because there is no user store. */
-function unverifiedUser(name: string, requester: Requester, services: Uses): Principal {
-  if (requester.isWrite) return { name, isAdmin: false, permissions: ["write_points"] };
-  const { settings, subscriptions } = services;
-  if (settings.sharedSecret !== "" || subscriptions.hasTokens())
-    throw unauthorized("authorization failed");
-  if (requester.isLocal()) return administrator(name);
+function unverifiedUser(name: string, { isWrite }: Requester, { settings }: Uses): Principal {
+  if (isWrite) return { name, isAdmin: false, permissions: ["write_points"] };
+  if (settings.sharedSecret !== "") throw unauthorized("authorization failed");
   throw unauthorized(
-    "no users are configured, so only requests from the daemon's host are accepted: set [auth] enabled = true and add users",
+    "there are no users: use an API token, or set [auth] enabled = true and add a user on the server's host",
   );
 }

@@ -35,10 +35,6 @@ export class ForwardedPeer implements Peer {
     return this.#direct.port;
   }
 
-  get isLocal(): boolean {
-    return this.#direct.isLocal;
-  }
-
   get isTrustedProxy(): boolean {
     return this.#isTrusted(this.#direct.address);
   }

@@ -2,7 +2,7 @@
  * Protects against DNS rebinding: a web page whose name is pointed at this server after it has
  * loaded is same-origin for the browser.
  *
- * Without authentication, a browser must therefore use a name that is known to be this server's.
+ * If `anonymous-access` allows reading, a browser must therefore use a name that is known to be this server's.
  * Programs may use any name, and so may applications such as Chronograf that proxy the requests of
  * their own pages. Names without a dot always pass, because no site on the internet has one.
  */
@@ -12,13 +12,13 @@ import type { Log } from "#lib/log.ts";
 import { ApiError } from "../errors.ts";
 import { FOREIGN_ORIGINS_LOGGED_MAX } from "../limits.ts";
 import type { HttpServices } from "../services.ts";
+import { isOpen } from "./access.ts";
 import type { CsrfGuard } from "./csrf.ts";
-import { hasForwardingHeader } from "./local-request.ts";
 
 /** The wildcard in `allowed-hosts`. */
 const ANY_HOST = "*";
 
-type HostCheckDeps = Pick<HttpServices, "identity" | "settings" | "users">;
+type HostCheckDeps = Pick<HttpServices, "identity" | "settings">;
 
 export class HostCheck {
   readonly #services: HostCheckDeps;
@@ -45,7 +45,9 @@ export class HostCheck {
    * allow it.
    */
   check(request: Request): void {
-    if (!isFromBrowser(request) || isProxiedForOtherSite(request) || this.#requiresLogin()) return;
+    // A rebinding page has neither passwords nor the session cookie.
+    if (!isOpen(this.#services)) return;
+    if (!isFromBrowser(request) || isProxiedForOtherSite(request)) return;
     if (this.#csrf.isAllowed(request.headers.get("origin"))) return;
     const host = hostOf(request.url);
     if (host === undefined || this.#isOwn(host)) return;
@@ -61,12 +63,6 @@ export class HostCheck {
       this.#log.warn(`rejected a browser request for an unknown host: ${hint}`, { host });
     }
     throw new ApiError(403, `browser requests for the host ${host} are not allowed: ${hint}`);
-  }
-
-  /** With authentication, a rebinding page has neither passwords nor the session cookie. */
-  #requiresLogin(): boolean {
-    const { settings, users } = this.#services;
-    return settings.authEnabled && users?.hasAdmin() === true;
   }
 
   #isOwn(host: string): boolean {
@@ -87,13 +83,17 @@ function isFromBrowser({ headers }: Request): boolean {
 /** Programs whose user agent starts with `Mozilla/`, like that of a browser. */
 const PROGRAM_AGENT = /PowerShell\/|\(compatible;(?! MSIE)/;
 
+const FORWARDING_HEADER =
+  /^(?:forwarded(?:-for)?|via|x-(?:forwarded|original|envoy)(?:-.*)?|x-real-ip|.*-(?:client|connecting)-ip)$/;
+
 /**
  * True when an application passes on a request of its own page. A rebinding page cannot imitate
  * this: its scripts can add a forwarding header but cannot name another site as their origin, and a
  * frame that another site navigates here asks for HTML.
  */
 function isProxiedForOtherSite({ headers, url }: Request): boolean {
-  if (!hasForwardingHeader(headers) || headers.get("accept")?.includes("text/html")) return false;
+  const isForwarded = [...headers.keys()].some((name) => FORWARDING_HEADER.test(name));
+  if (!isForwarded || headers.get("accept")?.includes("text/html")) return false;
   const page = URL.parse(headers.get("origin") ?? headers.get("referer") ?? "");
   const target = URL.parse(url);
   if (page === null || target === null) return false;

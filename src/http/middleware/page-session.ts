@@ -37,11 +37,11 @@ export function pageSessions({ headers }: Request, services: Uses): readonly Ope
 export async function pageUser(request: Request, services: Uses): Promise<Principal | undefined> {
   const { users, settings } = services;
   for (const { scope, token } of pageSessions(request, services)) {
-    let user = users?.sessionUser(token, settings.oidc);
+    let user = users.sessionUser(token, settings.oidc);
     if (user === undefined && scope === "cluster") {
       // The session may be newer than this member's last contact with the one that opened it.
-      await users?.refresh();
-      user = users?.sessionUser(token, settings.oidc);
+      await users.refresh();
+      user = users.sessionUser(token, settings.oidc);
     }
     if (user !== undefined) return user;
   }
@@ -91,4 +91,17 @@ export function signInErrorCookie(reason: string, services: Uses): string {
 
 export function signInError({ headers }: Request): string | undefined {
   return new Bun.CookieMap(headers.get("cookie") ?? "").get(ERROR_COOKIE) || undefined;
+}
+
+/** The provider's session outlives a sign-out, and would let the next person in without a password. */
+const SIGNED_OUT_COOKIE = "kapacitor-signed-out";
+const SIGNED_OUT_COOKIE_S = 365 * 24 * 60 * 60;
+
+export function signedOutCookie(isSignedOut: boolean, services: Uses): string {
+  const options = { sameSite: "lax", maxAge: SIGNED_OUT_COOKIE_S } as const;
+  return publicCookie(SIGNED_OUT_COOKIE, isSignedOut ? "1" : "", services, options);
+}
+
+export function hasSignedOut({ headers }: Request): boolean {
+  return new Bun.CookieMap(headers.get("cookie") ?? "").has(SIGNED_OUT_COOKIE);
 }

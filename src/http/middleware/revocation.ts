@@ -2,12 +2,13 @@
 
 import type { Access } from "#api/access.ts";
 import { readCredentials } from "#auth/credentials.ts";
-import { isAllowed } from "#auth/permissions.ts";
+import { ANONYMOUS_NAME, isAllowed } from "#auth/permissions.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { ApiError } from "../errors.ts";
 import type { RouteRequest } from "../route.ts";
 import type { Services } from "../services.ts";
 import { checkAccess } from "./access.ts";
+import { ignoresPasswords } from "./authenticate.ts";
 import { requestPath } from "./request-path.ts";
 
 type Uses = Services<"subscriptions" | "users">;
@@ -20,8 +21,8 @@ export function onRevoked(
   services: Uses,
   listener: () => void,
 ): Cancel {
-  const { settings, users, clock } = services;
-  if (!settings.authEnabled || users === undefined) return () => {};
+  const { users, clock } = services;
+  if (call.user.name === ANONYMOUS_NAME || ignoresPasswords(services)) return () => {};
   users.accounts.recordProxyUser(call.user);
   let isCancelled = false;
   const check = async (): Promise<void> => {
@@ -43,11 +44,11 @@ async function hasAccess(
   services: Uses,
 ): Promise<boolean> {
   const { users } = services;
-  if (user.external?.source === "proxy") return users?.accounts.hasProxyUser(user.name) === true;
+  if (user.external?.source === "proxy") return users.accounts.hasProxyUser(user.name);
   const authorization = request.headers.get("authorization");
   // A JWT is often issued for one request, so a stream outlives its expiry.
   if (readCredentials({ authorization, query: search }).kind === "bearer") {
-    const current = users?.get(user.name, "local");
+    const current = users.get(user.name, "local");
     return current !== undefined && isAllowed(current, access);
   }
   const visit = { request, peer, user, target: requestPath(request.url) };

@@ -1,6 +1,6 @@
 /** Checks the key of a tool that sends to the APIs of PagerDuty and Opsgenie. */
 
-import { isApiToken, tokenNameOf } from "#auth/api-tokens.ts";
+import { tokenNameOf } from "#auth/api-tokens.ts";
 import { integrationTeamOf, isIntegrationPermission } from "#auth/permissions.ts";
 import { hashOf } from "#auth/secret-token.ts";
 import type { Integration } from "#posted-alerts/pager-alerts.ts";
@@ -18,11 +18,13 @@ export function integrationOf(
 ): Integration {
   const key = typeof given === "string" ? given.trim() : "";
   if (key === "") throw unauthorized(`the integration key is missing; send it in ${where}`);
-  // Without authentication, a key only keeps the alerts of senders apart.
-  if (!settings.authEnabled && (users === undefined || !isApiToken(key)))
+  const holder = users.tokens.verify(key);
+  const isIntegration =
+    typeof holder === "object" && holder.permissions.some(isIntegrationPermission);
+  // Senders need no credentials by default, so any other key only keeps their alerts apart.
+  if (!settings.authEnabled && !isIntegration)
     return { name: `key-${hashOf(key).slice(0, KEY_HASH_LENGTH)}` };
 
-  const holder = users?.tokens.verify(key);
   if (holder === "expired") throw unauthorized("the integration key has expired");
   if (holder === undefined) throw unauthorized(`invalid integration key; ${HINT}`);
   const name = tokenNameOf(holder);

@@ -5,7 +5,8 @@ import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/events/event.ts";
 import { INFO, levelName } from "#alert/level.ts";
 import type { Ack, AckBody } from "#api/acks.ts";
-import { authorOf } from "#auth/author.ts";
+import { verifiedAuthor } from "#auth/author.ts";
+import { isIdentified } from "#auth/permissions.ts";
 import { type Candidate, respond } from "#incidents/respond.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
 import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
@@ -104,11 +105,11 @@ async function withStates(
 }
 
 function draftOf(body: AckBody, call: RouteRequest, services: Uses): AckDraft {
-  const { clock, settings } = services;
+  const { clock } = services;
   const until = untilOf(body, clock.now());
   return {
-    who: settings.authEnabled ? authorOf(call.user, services) : (body.user ?? ""),
-    isVerified: settings.authEnabled,
+    who: verifiedAuthor(call.user, services) ?? body.user ?? "",
+    isVerified: isIdentified(call.user),
     comment: body.comment ?? "",
     ...(until === undefined ? {} : { until }),
   };

@@ -3,7 +3,7 @@
  * receives alerts.
  */
 
-import { authorOf } from "#auth/author.ts";
+import { verifiedAuthor } from "#auth/author.ts";
 import { formatTime } from "#lib/time.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import { groupsOf, selectAlerts } from "../alertmanager/alerts.ts";
@@ -37,8 +37,8 @@ export const alertmanagerApi = [
   route(
     "POST /api/v2/silences",
     async ({ body, user, warn }, services) => {
-      const { silences, clock, settings } = services;
-      const changedBy = settings.authEnabled ? authorOf(user, services) : (body.createdBy ?? "");
+      const { silences, clock } = services;
+      const changedBy = verifiedAuthor(user, services) ?? body.createdBy ?? "";
       const createdBy = body.createdBy || changedBy;
       const draft = { ...silenceDraftOf({ ...body, createdBy }, clock.now()), changedBy };
       const edit = await (body.id ? silences.replace(body.id, draft) : silences.create(draft));
@@ -53,7 +53,7 @@ export const alertmanagerApi = [
     return silenceJson(silence, clock.now());
   }),
   route("DELETE /api/v2/silence/:id", async ({ params, user }, services) => {
-    const by = services.settings.authEnabled ? authorOf(user, services) : undefined;
+    const by = verifiedAuthor(user, services);
     edited(await services.silences.expire(params.id, by));
   }),
   route("GET /api/v2/receivers", async (_, services) =>

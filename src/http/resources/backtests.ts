@@ -2,7 +2,6 @@
 
 import type { EndpointKey, ResponseBody } from "#api/endpoints.ts";
 import type { BacktestOutput } from "#replay/backtest/backtest-service.ts";
-import { authorizeBacktest } from "#teams/host-limits.ts";
 import { unknown } from "../errors.ts";
 import { asJson, type JsonResponse, NO_COMPRESSION, textResponse } from "../response.ts";
 import { type Call, routesUsing } from "../route.ts";
@@ -14,7 +13,6 @@ const route = routesUsing<Uses>();
 export const backtests = [
   route("POST /backtests", (call, services) => run<"POST /backtests">(call, services, "report")),
   route("POST /backtests/preview", async (call, services) => {
-    authorizeBacktest(call.user, { ...call.body, vars: call.body.vars ?? {} }, services);
     call.keepOpen();
     return { queries: await services.backtests.preview(call.body, call.request.signal) };
   }),
@@ -34,7 +32,6 @@ async function run<K extends EndpointKey>(
   wants: BacktestOutput,
 ): Promise<JsonResponse<ResponseBody<K>>> {
   const { request } = call;
-  authorizeBacktest(call.user, { ...call.body, vars: call.body.vars ?? {} }, services);
   call.keepOpen();
   const gzipped = await services.backtests.run(call.body, wants, request.signal);
   const acceptsGzip = request.headers.get("accept-encoding")?.includes("gzip") === true;

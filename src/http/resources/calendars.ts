@@ -1,6 +1,7 @@
 /** The calendar URLs of rotas and of people. An extension. */
 
 import type { CalendarAddress } from "#api/oncall.ts";
+import { isIdentified } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { CalendarSubject } from "#oncall/ical/personal-calendars.ts";
@@ -18,10 +19,7 @@ export const calendars = [
     calendarJson(services, services.oncall.calendars.tokenOf(rotaOf(call, services).id)),
   ),
   route("POST /rotas/:id/calendar", (call, services) =>
-    renewed(
-      services,
-      services.oncall.calendars.renew(rotaOf(call, services).id, issuedTo(call, services)),
-    ),
+    renewed(services, services.oncall.calendars.renew(rotaOf(call, services).id, issuedTo(call))),
   ),
   route("DELETE /rotas/:id/calendar", async (call, services) => {
     await services.oncall.calendars.end(rotaOf(call, services).id);
@@ -32,7 +30,7 @@ export const calendars = [
   route("POST /people/:id/calendar", (call, services) =>
     renewed(
       services,
-      services.oncall.personalCalendars.renew(subjectOf(call, services), issuedTo(call, services)),
+      services.oncall.personalCalendars.renew(subjectOf(call, services), issuedTo(call)),
     ),
   ),
   route("DELETE /people/:id/calendar", async (call, services) => {
@@ -53,8 +51,8 @@ function subjectOf(
   };
 }
 
-function issuedTo({ user }: RouteRequest, { settings }: Uses): string {
-  return settings.authEnabled ? user.name : "";
+function issuedTo({ user }: RouteRequest): string {
+  return isIdentified(user) ? user.name : "";
 }
 
 async function renewed(services: Uses, renewing: Promise<string>): Promise<CalendarAddress> {

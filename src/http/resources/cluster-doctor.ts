@@ -39,7 +39,7 @@ export const clusterDoctor = [
     };
     if (query.readiness !== true) return reportJson(advised);
     const { readinessOf } = await import("#readiness/report.ts");
-    const tokens = (user.isAdmin && services.users?.tokens.list().map(({ value }) => value)) || [];
+    const tokens = (user.isAdmin && services.users.tokens.list().map(({ value }) => value)) || [];
     return { ...reportJson(advised), readiness: await readinessOf(advised, tokens, services) };
   }),
 ];

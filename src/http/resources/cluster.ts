@@ -8,6 +8,7 @@ import type { ClusterView, MemberView } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { formatTime } from "#lib/time.ts";
 import { lastCopiesOn } from "#tasks/cluster/last-copies.ts";
 import { ApiError, failure, required } from "../errors.ts";
 import type { Sent } from "../response.ts";
@@ -61,6 +62,10 @@ export const cluster = [
   route("POST /cluster/tokens", ({ user }, { joinTokens }) => {
     const { token, validMs } = joinTokens.issue(user.name);
     return { token, valid: `${validMs / 1000}s` };
+  }),
+  route("POST /cluster/consent", (_call, { consentToJoin }) => {
+    const untilMs = consentToJoin();
+    return { until: untilMs === undefined ? undefined : formatTime(untilMs - (untilMs % 1000), 0) };
   }),
   route("POST /cluster/resume", async (_call, { suspension }) => {
     await suspension.resume();

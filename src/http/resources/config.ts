@@ -57,9 +57,8 @@ export const config = [
         if (isEverywhere)
           failed = await settingsChanges.forwardToOthers(change, shared?.isReplicating);
       };
-      const limited = { ...target, isFromOtherHost: call.user.isOtherHost === true };
-      const outcome: SharedOutcome = await (shared?.update(limited, action, forward) ??
-        service.update(limited, action));
+      const outcome: SharedOutcome = await (shared?.update(target, action, forward) ??
+        service.update(target, action));
       switch (outcome.kind) {
         case "done":
           if (shared === undefined) await forward();

@@ -27,20 +27,17 @@ import { CHANGE_COMMENT_LENGTH_MAX } from "#apply/limits.ts";
 import { versionOf } from "#apply/steps.ts";
 import { definitionErrors } from "#apply/validate.ts";
 import { hasUser } from "#auth/author.ts";
-import type { Principal } from "#auth/permissions.ts";
 import { type Definition, idOf } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
-import { ownHostOnly } from "#domain/http/own-host.ts";
-import { forbidden } from "#lib/request-error.ts";
 import { withRequestMemos } from "#lib/request-memo.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
 import { authorizeChanges } from "#teams/access.ts";
-import { hasSecrets, redactedPlan } from "#teams/redacted-plan.ts";
+import { redactedPlan } from "#teams/redacted-plan.ts";
 import { visibleVersions } from "#teams/visible-versions.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
@@ -57,18 +54,13 @@ const route = routesUsing<Uses>();
 const DESIRED_STATE = { exactKeys: true, bytesMax: DESIRED_STATE_BYTES_MAX } as const;
 
 export const definitions = [
-  route("GET /definitions", async ({ query, user }, { transactions: { services } }) => {
+  route("GET /definitions", async ({ query }, { transactions: { services } }) => {
     const own = (await readCurrent(services, () => "all")).filter(
       (one) => one.team === query.team && (query.only?.includes(idOf(one)) ?? true),
     );
     const rowOf = ({ body, id }: Definition) => ({ ...body, ...(id && { id }) });
     // `GET /alerts/routes/export` has alertmanager.yml, without its secrets.
     const kinds = KINDS.filter((kind) => kind !== "alertmanager");
-    const secret =
-      user.isOtherHost &&
-      own.find((one) => one.kind !== "alertmanager" && hasSecrets(one, services));
-    if (secret)
-      throw forbidden(ownHostOnly(`exporting the secrets of ${secret.kind} ${secret.name}`));
     return {
       definitions: Object.fromEntries(
         kinds.map((kind) => [kind, own.filter((one) => one.kind === kind).map(rowOf)]),
@@ -116,7 +108,7 @@ export const definitions = [
         return withTag(
           jsonResponse({
             changes: changes.map(plannedChange),
-            files: await filesFor(call.user, changes, all),
+            files: changes.flatMap(changedFiles),
             warnings: [...warnings, ...(check ? advice.warnings : [])],
             ...(notes.length > 0 && { notes }),
             ...(await scriptNotes(subjects, changes, all)),
@@ -193,20 +185,6 @@ export const definitions = [
     DESIRED_STATE,
   ),
 ];
-
-/** No other endpoint shows the secrets of the routes, so another host gets references instead. */
-async function filesFor({ isOtherHost }: Principal, changes: readonly Change[], { random }: Uses) {
-  if (!isOtherHost) return changes.flatMap(changedFiles);
-  const { secretHider } = await import("#routes/editor/stored-secrets.ts");
-  const hide = secretHider(random);
-  return changes.flatMap((change) =>
-    changedFiles(change).map(({ path, before, after }) =>
-      change.kind === "alertmanager"
-        ? { path, before: before && hide(before), after: after && hide(after) }
-        : { path, before, after },
-    ),
-  );
-}
 
 /** The declared definitions that change, and the tasks of templates that do. */
 function affectedBy({ changes, declared }: StatePlan): readonly Definition[] {

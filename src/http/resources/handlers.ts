@@ -13,7 +13,7 @@ import { checkedSpec } from "#apply/definition-bodies.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import { readGlob } from "#lib/glob.ts";
-import { authorizeDefinition } from "#teams/host-limits.ts";
+import { checkDefinition } from "#teams/new-options.ts";
 import type { HandlerEdit } from "#topics/ports.ts";
 import { ApiError, badRequest, required, unknown } from "../errors.ts";
 import { applyPatch } from "../middleware/json-patch.ts";
@@ -52,7 +52,7 @@ export const handlers = [
     "POST /alerts/topics/:topic/handlers",
     async (call, services) => {
       const spec = checkedSpec(call.body, call.params.topic);
-      await authorizeDefinition(call.user, undefined, declared(spec), services);
+      await checkDefinition(undefined, declared(spec), services);
       check("create", await services.handlers.create(spec, call.query.force === true));
       return savedResponse(call, spec, services);
     },
@@ -102,7 +102,7 @@ async function replace(
   const old = existingHandler(call, services);
   const spec = checkedSpec(body, old.topic, old);
   const { force = false } = call.query;
-  await authorizeDefinition(call.user, { ...old }, declared(spec), services);
+  await checkDefinition({ ...old }, declared(spec), services);
   check("update", await services.handlers.replace(old.topic, old.id, spec, force));
   return savedResponse(call, spec, services);
 }

@@ -13,7 +13,13 @@ import { OidcClient, OidcError } from "#clients/oidc.ts";
 import { ApiError } from "../errors.ts";
 import { SIGN_IN_PAGE_LENGTH_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
-import { publicCookie, sessionCookieName, signInErrorCookie } from "../middleware/page-session.ts";
+import {
+  hasSignedOut,
+  publicCookie,
+  sessionCookieName,
+  signedOutCookie,
+  signInErrorCookie,
+} from "../middleware/page-session.ts";
 import { API_ROOT } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
@@ -28,14 +34,14 @@ const GROUP_OVERAGE =
   "the user has too many groups for an ID token; make the provider send only the groups that are assigned to the application, or use app roles";
 
 export const oidc = [
-  route("GET /sessions/oidc", ({ query, sender }, services) => {
+  route("GET /sessions/oidc", ({ query, request, sender }, services) => {
     const { client } = providerOf(services);
     const page = pageOf(query.page ?? "");
     return orBackToSignIn(page, sender(), services, async () => {
       const secret = randomToken(services.random);
       // A `Strict` cookie would not be sent when the provider redirects back.
       const options = { sameSite: "lax", maxAge: SIGN_IN_MS / 1000 } as const;
-      return redirect(await client.authorizationUrl(secret), [
+      return redirect(await client.authorizationUrl(secret, hasSignedOut(request)), [
         publicCookie(FLOW_COOKIE, `${secret}.${page}`, services, options),
         signInErrorCookie("", services),
       ]);
@@ -65,6 +71,7 @@ export const oidc = [
         publicCookie(sessionCookieName(scope, services), token, services),
         publicCookie(sessionCookieName(other, services), "", services),
         publicCookie(FLOW_COOKIE, "", services),
+        signedOutCookie(false, services),
       ]);
     });
   }),
@@ -74,7 +81,7 @@ const clients = new WeakMap<Uses, OidcClient>();
 
 function providerOf(services: Uses) {
   const { settings, users, clock } = services;
-  if (settings.oidc === undefined || users === undefined)
+  if (settings.oidc === undefined)
     throw new ApiError(501, "single sign-on is not available: [oidc] is not enabled");
   const client =
     clients.get(services) ??

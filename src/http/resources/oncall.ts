@@ -8,8 +8,8 @@ import type {
   Swap as SwapJson,
   SwapResult,
 } from "#api/oncall.ts";
-import { authorOf } from "#auth/author.ts";
-import type { Principal } from "#auth/permissions.ts";
+import { verifiedAuthor } from "#auth/author.ts";
+import { isIdentified, type Principal } from "#auth/permissions.ts";
 import { formatTickDuration, MILLISECOND, parseInfluxDuration } from "#lib/duration.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
@@ -31,6 +31,7 @@ import { NOBODY } from "#oncall/schedule.ts";
 import { nowAndNext, type Shift, shiftsBetween, withYields } from "#oncall/shifts.ts";
 import { moveAlerts } from "#oncall/takeover.ts";
 import { asViewerOf, teamOf } from "#teams/access.ts";
+import { isOutsiderOf } from "#teams/target-owners.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
 import { optionsFor } from "../middleware/redact.ts";
@@ -88,27 +89,37 @@ export const oncall = [
       if (!nobody && who === NOBODY) throw badRequest("invalid swap json: who is missing");
       if (nobody && who !== NOBODY)
         throw badRequest("invalid swap json: it has both who and nobody");
-      const by = services.settings.authEnabled ? authorOf(call.user, services) : (user ?? "");
+      const by = verifiedAuthor(call.user, services) ?? user ?? "";
       const times = timesOf(call.body, services.clock.now().ms);
-      const swap = unwrapEdit(await services.oncall.swaps.make({ rota, who, by, ...times }));
-      return resultOf(swap, services, call.body["keep-alerts"] === true);
+      const draft = {
+        rota,
+        who,
+        by,
+        ...times,
+        isOutsider: isOutsiderOf(rota, call.user, services),
+      };
+      const swap = unwrapEdit(await services.oncall.swaps.make(draft));
+      return resultOf(swap, isIdentified(call.user), services, call.body["keep-alerts"] === true);
     },
     bodyOf("swap"),
   ),
-  route("POST /oncall/swaps/:id/accept", async ({ params }, services) =>
-    resultOf(unwrapEdit(await services.oncall.swaps.accept(params.id)), services),
+  route("POST /oncall/swaps/:id/accept", async ({ params, user }, services) =>
+    resultOf(
+      unwrapEdit(await services.oncall.swaps.accept(params.id)),
+      isIdentified(user),
+      services,
+    ),
   ),
   route("DELETE /oncall/swaps/:id", async ({ params, user }, services) => {
-    const by = services.settings.authEnabled ? authorOf(user, services) : "";
+    const by = verifiedAuthor(user, services) ?? "";
     unwrapEdit(await services.oncall.swaps.end(params.id, by));
   }),
   route(
     "POST /oncall/pages",
     ({ body, user }, services) => {
-      const { authEnabled } = services.settings;
       const by = {
-        who: authEnabled ? authorOf(user, services) : body.user || "somebody",
-        isVerified: authEnabled,
+        who: verifiedAuthor(user, services) ?? (body.user || "somebody"),
+        isVerified: isIdentified(user),
       };
       return sendPage(body, by, services);
     },
@@ -133,10 +144,11 @@ async function gapsOf(
 /** Completes a swap that was made or accepted. */
 export async function resultOf(
   swap: Swap,
+  isVerified: boolean,
   services: Uses,
   keepsAlerts = false,
 ): Promise<Sent<SwapResult>> {
-  const moved = keepsAlerts ? [] : await moveAlerts(swap, services.settings.authEnabled, services);
+  const moved = keepsAlerts ? [] : await moveAlerts(swap, isVerified, services);
   const warnings = [services.oncall.swaps.warningOf(swap), ...gapsOfSwap(services.oncall, swap)];
   return {
     ...swapJson(swap),

@@ -17,7 +17,7 @@ import { type ContactMethodDefinition, type PersonDefinition, readPerson } from 
 import type { EditSource } from "#oncall/person-edits.ts";
 import { shiftsAfterRemoval } from "#oncall/removal.ts";
 import { asViewerOf, mayEdit, teamOf } from "#teams/access.ts";
-import { authorizeDefinition } from "#teams/host-limits.ts";
+import { checkDefinition } from "#teams/new-options.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf, definitionBody } from "../middleware/validate.ts";
@@ -144,8 +144,7 @@ async function save<T extends { readonly id: string }>(
 ): Promise<Sent<Person>> {
   const { clock, oncall } = services;
   const old = oncall.people().find(({ id }) => id === given.id);
-  await authorizeDefinition(
-    user,
+  await checkDefinition(
     old && { ...old },
     { kind: "person", name: given.id, body: given },
     services,

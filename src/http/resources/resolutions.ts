@@ -1,7 +1,7 @@
 /** `/alerts/ends`: manually resolves orphaned alerts, and accepts lost inputs. An extension. */
 
 import type { ResolveBody } from "#api/acks.ts";
-import { authorOf } from "#auth/author.ts";
+import { verifiedAuthor } from "#auth/author.ts";
 import { isLostInput, isResolvable } from "#incidents/resolvable.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
@@ -17,7 +17,7 @@ export const resolutions = [
   route(
     "POST /alerts/ends",
     async (call, services) => {
-      const { acceptedLosses, openAlerts, settings, orphans } = services;
+      const { acceptedLosses, openAlerts, orphans } = services;
       const { force = false, user = "" } = call.body;
       const wanted = await selectAlerts(call.body, services);
       await orphans.learn(wanted);
@@ -27,7 +27,7 @@ export const resolutions = [
       const resolvable = call.body.task === undefined ? [] : wanted.filter(canResolve);
       const named = resolvable.length > 0 ? resolvable : wanted;
       for (const alert of named) if (!canResolve(alert)) rejectRunningTask(alert);
-      const who = settings.authEnabled ? authorOf(call.user, services) : user;
+      const who = verifiedAuthor(call.user, services) ?? user;
       const alerts = await withCovered(named, who, services);
       for (const { state } of alerts.filter(isLoss)) await acceptedLosses?.accept(state.id);
       const atMs = services.clock.now().ms;

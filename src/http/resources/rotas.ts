@@ -3,7 +3,7 @@
 import { gapsOfEdits } from "#oncall/escalation-gaps.ts";
 import type { Rota } from "#oncall/rota.ts";
 import { mayEdit, teamOf } from "#teams/access.ts";
-import { authorizeDefinition } from "#teams/host-limits.ts";
+import { checkDefinition } from "#teams/new-options.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { definitionBody } from "../middleware/validate.ts";
 import { routesUsing, type WithParams } from "../route.ts";
@@ -31,8 +31,7 @@ export const rotas = [
       const { clock, oncall } = services;
       const given = definitionOf(call);
       const old = oncall.rotas().find(({ id }) => id === given.id);
-      await authorizeDefinition(
-        call.user,
+      await checkDefinition(
         old && { ...old },
         { kind: "rota", name: given.id, body: given },
         services,

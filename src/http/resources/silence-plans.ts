@@ -1,6 +1,6 @@
 /** `/silences/plans`: recurring silences (maintenance windows). An extension. */
 
-import { authorOf } from "#auth/author.ts";
+import { verifiedAuthor } from "#auth/author.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import { mutedHealthWarnings } from "#silences/health-warning.ts";
 import type { RecurringSilence } from "#silences/recurring-silence.ts";
@@ -19,10 +19,9 @@ export const silencePlans = [
   route(
     "PUT /silences/plans/:id",
     async (call, services) => {
-      const { plans, settings } = services;
+      const { plans } = services;
       // The author defaults to the authenticated user.
-      const author =
-        call.body.author || (settings.authEnabled ? authorOf(call.user, services) : "");
+      const author = call.body.author || (verifiedAuthor(call.user, services) ?? "");
       const plan = unwrapEdit(await plans.save({ ...definitionOf(call), author }));
       call.warn(...matcherWarnings(plan.matchers), ...mutedHealthWarnings(plan));
       return plan;

@@ -5,7 +5,7 @@ import { ACK_TEXT_MAX } from "#alert/limits.ts";
 import type { Silence as SilenceJson } from "#api/silences.ts";
 import { recentAlerts } from "#apply/advice/effects.ts";
 import { draftOf } from "#apply/definition-bodies.ts";
-import { authorOf } from "#auth/author.ts";
+import { type authorOf, verifiedAuthor } from "#auth/author.ts";
 import { taskTopic } from "#engine/alert-node/task-topics.ts";
 import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
 import { formatTime, type Time } from "#lib/time.ts";
@@ -76,8 +76,7 @@ export const silences = [
     async (call, services) => {
       const definitions = call.body["end-with-alerts"] ? services.selfEnding : services.silences;
       const now = services.clock.now();
-      const { authEnabled } = services.settings;
-      const changedBy = authEnabled ? authorOf(call.user, services) : (call.body.author ?? "");
+      const changedBy = verifiedAuthor(call.user, services) ?? call.body.author ?? "";
       const draft = draftOf({ ...call.body, author: call.body.author || changedBy }, now);
       const { batch, replaces } = call.body;
       const wanted = { ...draft, changedBy, ...(batch && { batch }) };
@@ -127,7 +126,7 @@ function changeOf(
   },
   services: Services<"oncall" | "silences">,
 ): { readonly by: string | undefined; readonly ids: readonly string[] } {
-  const by = services.settings.authEnabled ? authorOf(call.user, services) : call.query.user;
+  const by = verifiedAuthor(call.user, services) ?? call.query.user;
   const { silences } = services;
   const { batch } = (call.query.batch && silences.get(call.params.id)) || {};
   const ids = batch

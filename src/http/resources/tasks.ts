@@ -19,7 +19,7 @@ import { type TaskChange, taskChangeOf } from "#tasks/task-change.ts";
 import type { Inspection } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { asViewerOf } from "#teams/access.ts";
-import { scriptAuthorizer } from "#teams/host-limits.ts";
+import { scriptChecker } from "#teams/new-options.ts";
 import { badRequest, required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { listResponse } from "../middleware/long-list.ts";
@@ -159,8 +159,8 @@ async function savedResponse(
   return response;
 }
 
-function changeOf({ body, user }: Call<"POST /tasks">, services: Uses): TaskChange {
-  return { ...taskChangeOf(body, services.language), authorize: scriptAuthorizer(user, services) };
+function changeOf({ body }: Call<"POST /tasks">, services: Uses): TaskChange {
+  return { ...taskChangeOf(body, services.language), authorize: scriptChecker(services) };
 }
 
 function checkOf({ query }: Call<"POST /tasks">): StartCheck {

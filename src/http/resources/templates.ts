@@ -6,7 +6,7 @@ import { sorted } from "#lib/formats/json.ts";
 import { type TemplateChange, templateChangeOf } from "#tasks/task-change.ts";
 import type { StoredTemplate } from "#tasks/task-store.ts";
 import type { TemplateInspection } from "#tasks/template-service.ts";
-import { scriptAuthorizer } from "#teams/host-limits.ts";
+import { scriptChecker } from "#teams/new-options.ts";
 import { required, unknown } from "../errors.ts";
 import { type Fields, itemOf, listParams, projection } from "../middleware/list-params.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
@@ -62,8 +62,8 @@ export const templates = [
   }),
 ];
 
-function changeOf({ body, user }: Call<"POST /templates">, services: Uses): TemplateChange {
-  return { ...templateChangeOf(body), authorize: scriptAuthorizer(user, services) };
+function changeOf({ body }: Call<"POST /templates">, services: Uses): TemplateChange {
+  return { ...templateChangeOf(body), authorize: scriptChecker(services) };
 }
 
 interface View {

@@ -99,7 +99,7 @@ export async function receiveWebhook(
   if (subscribeUrl !== undefined) return subscribe(subscribeUrl, senderName(call), services);
   const team = source && teamOfSource(source, services);
   await submitReports(
-    team ? confinedToTeam(reports, { id: source, team }, added, services.users?.tokens) : reports,
+    team ? confinedToTeam(reports, { id: source, team }, added, services.users.tokens) : reports,
     added,
     services,
   );

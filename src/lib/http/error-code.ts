@@ -6,9 +6,4 @@
 export const ERROR_CODE_HEADER = "X-Kapacitor-Error-Code";
 
 export type ApiErrorCode =
-  | "alert-not-firing"
-  | "auth-disabled"
-  | "no-backtest-data"
-  | "owner-unreachable"
-  | "silence-end"
-  | "unknown-rota";
+  "alert-not-firing" | "no-backtest-data" | "owner-unreachable" | "silence-end" | "unknown-rota";

@@ -32,7 +32,7 @@ import type { OncallFeature } from "#oncall/feature.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import { authorizeChanges, mayEdit } from "#teams/access.ts";
-import type { LimitDeps } from "#teams/host-limits.ts";
+import type { LimitDeps } from "#teams/new-options.ts";
 import type { RouteFeature } from "../feature.ts";
 import { editText } from "./edit-text.ts";
 import { FORMS } from "./forms.ts";

@@ -75,20 +75,6 @@ export async function exportFile(team: string | undefined, services: Uses) {
   };
 }
 
-/** Returns a function that replaces secrets with references that show only whether two are equal. */
-export function secretHider(random: Runtime["random"]): (text: string) => string {
-  const key = { id: "", key: uuid4(random) };
-  return (text) => {
-    try {
-      return exportedText({ file: "", text, templates: [] }, key);
-    } catch (error) {
-      // A template, or an invalid file of the request, into which no stored secret is put.
-      if (error instanceof ConfigError || error instanceof TypeError) return text;
-      throw error;
-    }
-  };
-}
-
 export function hasSecrets(source: ConfigSource): boolean {
   return exportedText(source, { id: "", key: "" }) !== withoutOrigin(source.text);
 }

@@ -6,10 +6,10 @@ import type { Session } from "#api/users.ts";
 
 export const CurrentUser = createContext<Session | undefined>(undefined);
 
-/** The name under which the server records the user's actions. Empty without authentication. */
+/** The name under which the server records the user's actions. Empty if the user has to enter one. */
 export function useUserName(): string {
   const user = useContext(CurrentUser);
-  return user?.authentication === true ? (user.person ?? user.name) : "";
+  return user?.authentication === true && !user.operator ? (user.person ?? user.name) : "";
 }
 
 /** As in the `access` of an endpoint. */
@@ -19,7 +19,7 @@ export type Need = "read" | "respond" | "team" | "api" | "config_api" | "admin";
 export function usePermits(): (need: Need, team?: string) => boolean {
   const user = useContext(CurrentUser);
   return (need, team = "") => {
-    // Without authentication, there are no users to administer.
+    // On an unrestricted server, nobody signs in, so there are no users to administer.
     if (need === "admin") return user?.authentication === true && user.type === "admin";
     if (user === undefined || user.type === "admin" || need === "read") return true;
     const enough = ["all", need, `team:${team}`, ...(need === "config_api" ? [] : ["api"])];
@@ -49,7 +49,7 @@ export function useCanRespond(): boolean {
   return usePermits()("respond");
 }
 
-/** The localStorage key of the name that is used when authentication is disabled. */
+/** The localStorage key of the name that is used by anonymous users and the operator. */
 const NAME_KEY = "kapacitor-author";
 
 export interface OwnName {

@@ -291,13 +291,38 @@ function Members({ cluster }: { cluster: Cluster }) {
   );
 }
 
+function OwnLinks({ user }: { user: Session }) {
+  const canRespond = useCanRespond();
+  return (
+    <>
+      {user.source !== undefined && user.person === undefined ? (
+        <a class="link" href="docs/single-sign-on.md#people-on-call">
+          Not linked to a person on call
+        </a>
+      ) : (
+        <a class="link" href={linkTo("person", { id: user.person ?? user.name })}>
+          My on-call page
+        </a>
+      )}
+      <br />
+      {user.source === undefined && canRespond && (
+        <>
+          <a class="link" href="#password">
+            Change password
+          </a>
+          <br />
+        </>
+      )}
+    </>
+  );
+}
+
 function UserMenu({ user, onSignOut }: { user: Session; onSignOut: () => void }) {
   const leave = async (): Promise<void> => {
     await call("DELETE /sessions");
     clearResponseCache();
     onSignOut();
   };
-  const canRespond = useCanRespond();
   const permissions =
     user.type === "admin"
       ? "administrator"
@@ -308,24 +333,7 @@ function UserMenu({ user, onSignOut }: { user: Session; onSignOut: () => void })
       <summary>{user.name}</summary>
       <div>
         Signed in as {user.name} ({permissions})<br />
-        {user.source !== undefined && user.person === undefined ? (
-          <a class="link" href="docs/single-sign-on.md#people-on-call">
-            Not linked to a person on call
-          </a>
-        ) : (
-          <a class="link" href={linkTo("person", { id: user.person ?? user.name })}>
-            My on-call page
-          </a>
-        )}
-        <br />
-        {user.source === undefined && canRespond && (
-          <>
-            <a class="link" href="#password">
-              Change password
-            </a>
-            <br />
-          </>
-        )}
+        {user.operator === undefined && <OwnLinks user={user} />}
         {/* Only the proxy can end its own session. */}
         {user.source !== "proxy" && (
           <button type="button" class="link" onClick={leave}>

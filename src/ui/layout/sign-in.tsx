@@ -81,8 +81,8 @@ export function SignIn({ session, isExpired, onDone }: Props) {
         </button>
       </form>
       <p class="aside">
-        Use your API username and password. An administrator can create a user with{" "}
-        <code>kapacitor user add NAME</code>
+        If you own this server, run <code>kapacitor sign-in</code> on its host, and open the link
+        that it prints. Otherwise, ask an administrator for a user.
       </p>
     </main>
   );
@@ -90,7 +90,5 @@ export function SignIn({ session, isExpired, onDone }: Props) {
 
 function formatError({ status, message }: ApiError): string {
   if (status === 401) return "Incorrect username or password.";
-  if (status === 501)
-    return "Authentication is not set up. Set enabled = true in [auth], and create a user.";
   return `Could not sign in: ${message}.`;
 }

@@ -354,6 +354,7 @@ describe("the file", () => {
     ["the packages of 1.1.0 to 1.4.0", shippedBy("1.1.0")],
     ["a new installation", afterInstall()],
     ["the packages of 1.5.0 to 1.10.0", shippedBy("1.5.0")],
+    ["the package of 2.0.0", shippedBy("2.0.0")],
     ["a new installation of 1.4.0", `defaults = "1.4"\n\n${shippedBy("1.1.0")}`],
   ])("from %s is filled in once without force", async (_, text) => {
     const path = join(home, "packaged.conf");

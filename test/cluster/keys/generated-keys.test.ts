@@ -4,6 +4,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { JoinTokens } from "#cluster/join-tokens.ts";
 import { generateKey, generateKeyPair } from "#cluster/keys/key-exchange.ts";
+import { NO_KEY } from "#cluster/keys/key-state.ts";
 import { KEYS_FILE } from "#cluster/keys/key-store.ts";
 import { makeOffer } from "#cluster/swim/join-rules.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";
@@ -88,6 +89,27 @@ test("a standalone server that requires a join token ignores gossip until it is 
   expect(b.cluster.counters()["datagrams-received"] ?? 0).toBe(0);
   await a.cluster.add(b.rpcAddress, b.tokens.issue().token);
   await agreed(members);
+});
+
+describe("a cluster without a key", () => {
+  /** Leaves the members in the state of a cluster that was formed before keys were generated. */
+  const forgetKeys = (all) =>
+    Promise.all(all.map(({ cluster, clusterId }) => cluster.keys.update(clusterId, () => NO_KEY)));
+
+  test("encrypts itself if it never had one", async () => {
+    await forgetKeys(await form(3));
+    await until("a key", () => members.every((one) => stateOf(one).key !== null));
+    expect(await agreed(members)).not.toBeNull();
+    expect(members[0].cluster.keyReport().acceptPlain).toBe(false);
+  });
+
+  test("remembers a member decrypt, also one that changed nothing", async () => {
+    const [a] = await form(2);
+    await forgetKeys(members);
+    await a.cluster.setEncryption(false);
+    expect(await agreed(members)).toBeNull();
+    expect(members.map((one) => stateOf(one).serial > 0)).toEqual([true, true]);
+  });
 });
 
 describe("a key rotation", () => {

@@ -34,7 +34,7 @@ const post = (path, body, member = 0, login = `sns:${tokens.cloud}`) =>
   });
 
 async function run(command, member = 0) {
-  const url = cluster.at(member).process.url.replace("//", "//admin:pw@");
+  const url = cluster.at(member).process.url.replace("//", "//admin:long-enough@");
   const { stderr, stdout } = await Bun.$`${BINARY} -url ${url} ${command.split(" ")}`
     .cwd(folder)
     .quiet()
@@ -95,7 +95,7 @@ receivers: [{name: chat, webhook_configs: [{url: "${receiver.url}/hook"}]}, {nam
   const sections = (host) =>
     `[auth]\nenabled = true\n[email-input]\nenabled = true\nbind-address = "${host}:0"\ncertificate = "${folder}/mail.pem"\n${gateway}`;
   cluster = await TestCluster.open({ alert: `sns-endpoints = ["${receiver.url}"]`, sections });
-  await post("/users", { name: "admin", password: "pw", type: "admin" });
+  await post("/users", { name: "admin", password: "long-enough", type: "admin" });
   for (const member of [0, 1, 2]) {
     await cluster.at(member).process.kill();
     await start(member);
@@ -127,7 +127,7 @@ test.skipIf(browserMissing() !== undefined)(
     const { page } = await openPage(browser, url);
     await page.goto(url);
     await page.getByLabel("Username").fill("admin");
-    await page.getByLabel("Password").fill("pw");
+    await page.getByLabel("Password").fill("long-enough");
     await page.getByRole("button", { name: "Sign in" }).click();
     const report = page.getByText(/An alert from token:cloud was rejected .* ago: .*<b>typo/);
     await report.waitFor();

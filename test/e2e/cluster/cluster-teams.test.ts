@@ -26,7 +26,7 @@ const server = Bun.serve({
     },
   },
 });
-const logins = { admin: "admin:pw" };
+const logins = { admin: "admin:long-enough" };
 let cluster: TestCluster;
 
 const call = (who, method, path, body, member = 0) =>
@@ -72,7 +72,7 @@ async function restart(member, launch = []) {
 beforeAll(async () => {
   const sections = `[auth]\nenabled = true\n[[prometheus]]\nname = "p"\nurl = "${server.url}"`;
   cluster = await TestCluster.open({ alert: 'route-topics = ["*"]', sections });
-  await call("admin", "POST", "/users", { name: "admin", password: "pw", type: "admin" });
+  await call("admin", "POST", "/users", { name: "admin", password: "long-enough", type: "admin" });
   for (const member of [0, 1, 2]) await restart(member);
   for (const name of TEAMS) {
     const created = await call("admin", "POST", "/tokens", { name, permissions: [`team:${name}`] });

@@ -12,9 +12,9 @@ const [RESTORE, SETTING, DOCTOR] =
     .exec(readFileSync("docs/operations.md", "utf8"))
     .slice(1);
 
-const asEva = ({ url }) => ["-url", url.replace("://", "://eva:pw@")];
+const asEva = ({ url }) => ["-url", url.replace("://", "://eva:long-enough@")];
 
-async function call({ url }, request, body, Authorization = `Basic ${btoa("eva:pw")}`) {
+async function call({ url }, request, body, Authorization = `Basic ${btoa("eva:long-enough")}`) {
   const [method, path] = request.split(" ");
   const headers = { Authorization, "Content-Type": "application/json" };
   return (
@@ -63,8 +63,8 @@ test("the backup of a member that joined restores the cluster on new hosts", asy
   await until(
     "eva is created",
     async () =>
-      (await call(old[0], "POST /users", { name: "eva", password: "pw", type: "admin" })).name ===
-      "eva",
+      (await call(old[0], "POST /users", { name: "eva", password: "long-enough", type: "admin" }))
+        .name === "eva",
   );
   await until(
     "eva is replicated",

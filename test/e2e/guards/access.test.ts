@@ -1,12 +1,12 @@
 /** The compiled program as a careful operator would try it: who gets in, what is kept, and what is said when not. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LoneDaemon, refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
 import { COPIED_AT_ONCE_BYTES } from "#storage/limits.ts";
-import { cli, mustRun, runWhileServing, until } from "../../../scripts/lab/lab.ts";
+import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
 
 const V1 = "/kapacitor/v1";
 const SECRET = "key-0a1b2c3d";
@@ -133,12 +133,14 @@ describe("without", () => {
     await until("the log names the key", () => open.log().includes("[http] allowed-origins"));
   });
 
-  test("everybody may do everything on a network, and the log says which keys change that", async () => {
-    const lone = await startLone({ directory: join(scratch, "exposed"), host: "0.0.0.0" });
+  test("the log warns of unrestricted access from a network", async () => {
+    const lone = await startLone({
+      directory: join(scratch, "exposed"),
+      host: "0.0.0.0",
+      http: 'anonymous-access = "unrestricted"',
+    });
     const { port } = new URL(lone.url);
-    const warning =
-      `anyone who can reach port ${port} can change rules and read handlers: ` +
-      "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address";
+    const warning = `anyone who can reach port ${port} has full access: remove anonymous-access`;
     try {
       await until("the warning", () => lone.log().includes(warning));
     } finally {
@@ -153,7 +155,6 @@ describe("without", () => {
       const made = basic("eve");
       expect((await fetch(`${lone.url}${V1}/config`, { headers: made })).status).toBe(401);
       expect((await post(`${lone.url}/write?db=d`, "m v=1", made)).status).toBe(204);
-      await until("the warning", () => lone.log().includes("set [auth] enabled = true"));
     } finally {
       await lone.close();
     }
@@ -227,46 +228,4 @@ test("a log without its database stops the start and stays", async () => {
     stderr: expect.stringContaining("holds what was stored last"),
   });
   expect(statSync(join(directory, "kapacitor.db-wal")).size).toBeGreaterThan(0);
-});
-
-test("the CLI behind a proxy exports no secret, and its dry run names the program that is refused", async () => {
-  const daemon = await startLone({ directory: join(scratch, "proxied") });
-  await using stack = new AsyncDisposableStack();
-  stack.defer(() => daemon.close());
-  const proxy = stack.use(
-    Bun.serve({
-      hostname: "127.0.0.1",
-      port: 0,
-      async fetch(request) {
-        const { pathname, search } = new URL(request.url);
-        const headers = new Headers({ "X-Forwarded-For": "192.0.2.1" });
-        const body = request.method === "GET" ? undefined : await request.bytes();
-        const response = await fetch(daemon.url + pathname + search, {
-          method: request.method,
-          headers,
-          body,
-        });
-        return new Response(await response.bytes(), { status: response.status });
-      },
-    }),
-  );
-  const remote = (...words) => runWhileServing("kapacitor", "-url", proxy.url.origin, ...words);
-  const files = join(scratch, "files");
-  await remote("export", files);
-  const handler = { id: "pd", kind: "pagerduty2", options: { "routing-key": "0123456789abcdef" } };
-  await post(`${daemon.url}${V1}/alerts/topics/t/handlers`, JSON.stringify(handler));
-  await expect(remote("export", files)).rejects.toThrow("exporting the secrets of handler");
-  await post(
-    `${daemon.url}${V1}/templates`,
-    JSON.stringify({ id: "plain", script: "stream|from()" }),
-  );
-  await remote("export", files, "-only", "templates/plain");
-
-  mkdirSync(join(files, "tasks"), { recursive: true });
-  writeFileSync(join(files, "alertmanager.yml"), "route: {receiver: a}\nreceivers: [{name: a}]");
-  writeFileSync(
-    join(files, "tasks/t.tick"),
-    `dbrp "db"."rp"\nstream|from()|alert().exec('/bin/true')`,
-  );
-  await expect(remote("apply", "-dry-run", files)).rejects.toThrow(/task t: .* own host/);
 });

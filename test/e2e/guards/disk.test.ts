@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
 import { quietPeriod } from "#test/support/until.ts";
-import { freePort, mustRun, until } from "../../../scripts/lab/lab.ts";
+import { BINARY, freePort, mustRun, until } from "../../../scripts/lab/lab.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "kapacitor-disk-"));
 const disks: SmallDisk[] = [];
@@ -131,13 +131,16 @@ describe.skipIf(!canMount)("a disk", () => {
     mkdirSync(directory);
     symlinkSync(disk, join(directory, "data"));
     const withPidFile = [...inside, "sh", "-c", 'exec "$@" -pidfile "$0"', join(disk, "pid")];
-    const lone = await startLone({ directory, disk, inside: withPidFile });
+    const http = 'anonymous-access = "send"';
+    const lone = await startLone({ directory, disk, http, inside: withPidFile });
+    // The operator token is on the small disk.
+    const kapacitor = (...words) => Bun.$`${inside} ${BINARY} -url ${lone.url} ${words}`.text();
     try {
       const [script, told] = [join(directory, "cpu.tick"), join(directory, "told")];
       writeFileSync(told, "");
       writeFileSync(script, `stream|from()|alert().crit(lambda: "v" > 90).log('${told}')`);
-      mustRun("kapacitor", "-url", lone.url, "define", "cpu", "-tick", script, "-dbrp", "d.r");
-      mustRun("kapacitor", "-url", lone.url, "enable", "cpu");
+      await kapacitor("define", "cpu", "-tick", script, "-dbrp", "d.r");
+      await kapacitor("enable", "cpu");
       const start = await lone.stop();
       rmSync(file("pid"));
       expect(() => {
@@ -146,6 +149,7 @@ describe.skipIf(!canMount)("a disk", () => {
       await start();
       await fetch(`${lone.url}/kapacitor/v1/write?db=d&rp=r`, { method: "POST", body: "cpu v=95" });
       await until("the alert", () => readFileSync(told, "utf8").includes("CRITICAL"));
+      expect(await kapacitor("list", "tasks")).toContain("cpu");
       expect(lone.log()).toContain("the server starts without it");
       expect(lone.log()).toContain(`free some space in ${join(directory, "data")}`);
     } finally {

@@ -62,7 +62,7 @@ test.each([
   const webhook = {
     url: `${member.url}/kapacitor/v1/users`,
     http_config: { http_headers },
-    payload: { name: "intruder", password: "pw", type: "admin" },
+    payload: { name: "intruder", password: "long-enough", type: "admin" },
   };
   const file = { route: { receiver: "a" }, receivers: [{ name: "a", webhook_configs: [webhook] }] };
   await apply("web", "alertmanager", { text: JSON.stringify(file) });

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { SignJWT } from "jose";
 import { influxdMissing } from "#scripts/lab/influxd.ts";
 import { type LoneDaemon, type LoneOptions, startLone } from "#scripts/lab/lone-daemon.ts";
-import { cli, mustRun, until } from "../../../scripts/lab/lab.ts";
+import { mustRun, until } from "../../../scripts/lab/lab.ts";
 import {
   cleanUp,
   openDirectory,
@@ -59,7 +59,7 @@ const refusal = (name: string, db: string): string =>
   `401 "${name}" user is not authorized to write to database "${db}"\n`;
 
 describe("users", () => {
-  test("the first needs no credentials, and nobody gets in without them afterwards", async () => {
+  test("the owner adds the first one, and nobody gets in without credentials", async () => {
     const daemon = await open();
     expect(await ask(daemon, undefined, `${V1}/ping`)).toStartWith("401 ");
     mustRun(
@@ -73,21 +73,8 @@ describe("users", () => {
       "long-enough",
       "-admin",
     );
-    const second = cli(
-      "kapacitor",
-      "-url",
-      daemon.url,
-      "user",
-      "add",
-      "mallory",
-      "-password",
-      "long-enough",
-    );
-    expect([second.code, second.stderr]).toEqual([
-      3,
-      "Error: unable to parse authentication credentials; pass credentials in -url or KAPACITOR_URL: " +
-        `http://USER:PASSWORD@${new URL(daemon.url).host}\n`,
-    ]);
+    const mallory = JSON.stringify({ name: "mallory", password: "long-enough", type: "admin" });
+    expect(await ask(daemon, undefined, `${V1}/users`, mallory)).toStartWith("401 ");
     const as = withUser(daemon, "root:long-enough");
     mustRun(
       "kapacitor",

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { createSocket } from "node:dgram";
 import { influxdMissing } from "#scripts/lab/influxd.ts";
 import { NOBODY } from "#test/support/nobody.ts";
-import { freePort, mustRun, until, Webhook } from "../../../scripts/lab/lab.ts";
+import { addMember, freePort, mustRun, until, Webhook } from "../../../scripts/lab/lab.ts";
 import {
   cleanUp,
   define,
@@ -76,7 +76,7 @@ stream
       const first = await openMember(directory, "127.0.0.1", influx.url);
       const second = await openMember(directory, "127.0.0.2", influx.url);
       const members = [first, second];
-      mustRun("kapacitorctl", "member", "add", "-url", first.url, second.rpcAddress);
+      addMember(first, second);
       await subscribed(influx, "telegraf", members);
       const total = 5_000;
       for (let from = 0; from < total; from += 500) {

@@ -5,7 +5,7 @@
 
 import { afterEach, describe, expect, test } from "bun:test";
 import { type Influxd, influxdMissing } from "#scripts/lab/influxd.ts";
-import { cli, type Member, mustRun, until } from "../../../scripts/lab/lab.ts";
+import { addMember, cli, type Member, mustRun, until } from "../../../scripts/lab/lab.ts";
 import {
   cleanUp,
   openDirectory,
@@ -94,7 +94,7 @@ describe.skipIf(missing !== undefined)(
 
       const feed = new Feed(influx);
       const second = await openMember(directory, "127.0.0.2", influx.url);
-      mustRun("kapacitorctl", "member", "add", "-url", first.url, second.rpcAddress);
+      addMember(first, second);
       const other = (await clusterOf(second))["local-member-id"];
       const each = [row(first, own), row(second, other)].sort();
       await until("a subscription for each", async () => {
@@ -132,7 +132,7 @@ describe.skipIf(missing !== undefined)(
       const one = [`${DB}.autogen kapacitor-${id} ["http://127.0.0.1:${front.port}"]`];
       await until("the subscription", async () => Bun.deepEquals(await subscriptions(influx), one));
       const second = await openMember(directory, "127.0.0.2", influx.url, behind);
-      mustRun("kapacitorctl", "member", "add", "-url", first.url, second.rpcAddress);
+      addMember(first, second);
       await until("one subscription again", async () => {
         const rows = await subscriptions(influx);
         return Bun.deepEquals(rows, one) || rows;
@@ -157,7 +157,7 @@ describe.skipIf(missing !== undefined)(
       const sample = { influx: 'subscription-mode = "cluster"' };
       const first = await openMember(directory, "127.0.0.1", influx.url, sample);
       const second = await openMember(directory, "127.0.0.2", influx.url, sample);
-      mustRun("kapacitorctl", "member", "add", "-url", first.url, second.rpcAddress);
+      addMember(first, second);
       const ids = await Promise.all([first, second].map(clusterOf));
       const each = ids.map((one) => `kapacitor-${one["local-member-id"]}`).sort();
       await until("a subscription for each", async () => {

@@ -46,10 +46,13 @@ test.skipIf(missing !== undefined).each([
     const call = (method, path, body) =>
       fetch(`${member.url}/kapacitor/v1${path}`, {
         method,
-        headers: { Authorization: `Basic ${btoa("eva:pw")}`, "Content-Type": "application/json" },
+        headers: {
+          Authorization: `Basic ${btoa("eva:long-enough")}`,
+          "Content-Type": "application/json",
+        },
         body: JSON.stringify(body),
       });
-    await call("POST", "/users", { name: "eva", password: "pw", type: "admin" });
+    await call("POST", "/users", { name: "eva", password: "long-enough", type: "admin" });
     await call("PUT", "/people/ida", {
       zone: "UTC",
       ways: [{ kind: "smtp", options: { to: [email] } }],
@@ -107,7 +110,12 @@ test.skipIf(missing !== undefined).each([
     const heading = page.getByRole("heading", { level: 1, name: "DiskFull" });
     await heading.waitFor();
     const cli = (...args) =>
-      runWhileServing("kapacitor", "-url", `http://eva:pw@${HOST}:${nginxPort}/k/`, ...args);
+      runWhileServing(
+        "kapacitor",
+        "-url",
+        `http://eva:long-enough@${HOST}:${nginxPort}/k/`,
+        ...args,
+      );
     expect(await cli("alert", "trace", "prometheus", id)).toContain("WARNING");
     expect(await cli("user", "accounts")).toMatch(/proxy:i.berg@x.example +ida/);
 

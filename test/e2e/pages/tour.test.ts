@@ -18,7 +18,7 @@ test.skipIf(browserMissing() !== undefined)(
     page.on("console", (message) => faults.push(message.text()));
     const pushes = (phone: string) => page.locator(`#${phone} article`);
 
-    await page.goto(tour.url);
+    await page.goto(tour.link);
     await page.getByRole("button", { name: "Fill a disk" }).click();
     const push = pushes("primary").filter({ hasText: "ams-db1:/data is 97% full" });
     await push.getByRole("button", { name: "Acknowledge" }).click();

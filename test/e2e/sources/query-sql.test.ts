@@ -53,7 +53,7 @@ for (const [kind, dialect] of Object.entries({ ...DIALECTS, mysql: DIALECTS.mari
   const missing = missingProgram(SQL_PROGRAMS[kind]);
   describe.skipIf(missing !== undefined)(`${kind} ${missing ?? ""}`, () => {
     const directory = mkdtempSync(join(tmpdir(), "query-sql-"));
-    let [authority, server, daemon] = [];
+    let [authority, stranger, server, daemon] = [];
     const section = (name, keys = "", username = "kapacitor") =>
       `[[sql]]\nname = "${name}"\ntype = "${server.type}"\nurl = "${server.url}"\nusername = "${username}"
 ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-retrieval = true\n${keys}\n`;
@@ -75,6 +75,7 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
 
     beforeAll(async () => {
       authority = new Authority();
+      stranger = new Authority();
       authority.issue("db", ["IP:127.0.0.1"]);
       server = await startSqlServer(kind, {
         tls: { cert: authority.path("db.pem"), key: authority.path("db.key") },
@@ -90,8 +91,9 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
         section("plain", 'password = "plain"', "plain"),
         section("owner", "", dialect.admin),
         section("ungranted", `password = "${PASSWORD}"`, "newcomer"),
-        section("secure", `tls = true\nssl-ca = "${authority.path("ca.pem")}"`),
+        section("secure", `ssl-ca = "${authority.path("ca.pem")}"`),
         section("untrusted", "tls = true"),
+        section("foreign", `ssl-ca = "${stranger.path("ca.pem")}"`),
       ];
       daemon = await startLone({ directory, sections: sections.join("") });
     });
@@ -99,6 +101,7 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
       await daemon?.close();
       await server?.[Symbol.asyncDispose]();
       authority?.remove();
+      stranger?.remove();
       rmSync(directory, { recursive: true, force: true });
     });
 
@@ -261,9 +264,8 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
 
     test("TLS verifies the server's certificate", async () => {
       expect(await preview("SELECT 1 AS one", "", "secure")).toMatchObject({ error: "", total: 1 });
-      expect((await preview("SELECT 1 AS one", "", "untrusted")).error).toMatch(
-        /certificate|verify/,
-      );
+      for (const source of ["untrusted", "foreign"])
+        expect((await preview("SELECT 1 AS one", "", source)).error).toMatch(/certificate|verify/);
     });
 
     const encrypted =

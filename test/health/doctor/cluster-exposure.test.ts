@@ -5,7 +5,7 @@ import { NO_KEY } from "#cluster/keys/key-state.ts";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
 import { loadConfig } from "#config/load.ts";
-import { apiWarnings, type UsersState } from "#health/doctor/api-exposure.ts";
+import { apiWarnings } from "#health/doctor/api-exposure.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
 import { encryptionFindings } from "#health/doctor/encryption-findings.ts";
 
@@ -84,38 +84,26 @@ describe("the doctor's findings about encryption", () => {
 });
 
 describe("the API", () => {
-  const warnings = (toml: string, port: number, users: UsersState = "off"): readonly string[] => {
-    const text = `data_dir = "/d"\n[http]\n${toml}`;
-    return apiWarnings(loadConfig({ file: { path: "k.conf", text } }).config, port, users);
+  const warnings = (address, toml) => {
+    const text = `data_dir = "/d"\n[http]\nbind-address = "${address}"\n${toml}`;
+    return apiWarnings(loadConfig({ file: { path: "k.conf", text } }).config, 9095);
   };
+  const UNRESTRICTED = 'anonymous-access = "unrestricted"';
 
   test.each([":9095", "0.0.0.0:0", "[::]:9095"])(
-    "without authentication at %s warns with the actual port",
+    "with unrestricted access at %s warns with the actual port",
     (address) => {
-      expect(warnings(`bind-address = "${address}"`, 9095)).toEqual([
-        "anyone who can reach port 9095 can change rules and read handlers: " +
-          "set [http] auth-enabled = true, or 127.0.0.1 as the host of bind-address",
+      expect(warnings(address, UNRESTRICTED)).toEqual([
+        expect.stringContaining("anyone who can reach port 9095 has full access"),
       ]);
     },
   );
 
-  test("on loopback or with authentication causes no warning", () => {
-    expect(warnings('bind-address = "127.0.0.1:9095"', 9095)).toEqual([]);
-    expect(warnings("auth-enabled = true", 9092, "ready")).toEqual([]);
+  test("on loopback or with credentials causes no warning", () => {
+    expect(warnings("127.0.0.1:9095", UNRESTRICTED)).toEqual([]);
+    for (const toml of ["", 'anonymous-access = "full"', `auth-enabled = true\n${UNRESTRICTED}`])
+      expect(warnings(":9095", toml)).toEqual([]);
   });
-
-  test.each([
-    ["", "no-admin", true],
-    ["", "off", true],
-    ['shared-secret = "s"', "no-admin", true],
-    ['shared-secret = "s"', "off", false],
-  ] as const)(
-    "with authentication, %p and users %p warns of a local proxy: %p",
-    (toml, users, warns) => {
-      const logged = warnings(`auth-enabled = true\n${toml}`, 9092, users).join();
-      expect(logged.includes("there is no administrator")).toBe(warns);
-    },
-  );
 });
 
 describe("the advertised RPC address", () => {

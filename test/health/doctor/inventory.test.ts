@@ -81,13 +81,7 @@ test("a single receiver for health alerts is reported once", () => {
 
 test("a public URL without authentication", () => {
   expect(told({ isOpen: true }, {})).toEqual([
-    "a→a login: [http] public-url is set, and anyone who can reach that address can change rules",
-  ]);
-});
-
-test("a member with authentication and without an administrator is reported", () => {
-  expect(told({ lacksAdmin: true }, {})).toEqual([
-    expect.stringContaining("a→a login: authentication is on and there is no administrator"),
+    "a→a login: [http] public-url is set, and anyone who can reach that address needs no credentials",
   ]);
 });
 

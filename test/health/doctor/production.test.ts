@@ -102,10 +102,15 @@ test.each([
 });
 
 test("the summary counts members that are open to the network, and the exit code stays 0", async () => {
-  expect([b.setup.isOpen, memberOf("c", { without: /auth-enabled.*/ }).setup.isOpen]).toEqual([
-    false,
-    true,
-  ]);
+  const [without, environment] = [
+    /auth-enabled.*/,
+    { KAPACITOR_HTTP_ANONYMOUS_ACCESS: "unrestricted" },
+  ];
+  expect([
+    b.setup.isOpen,
+    memberOf("c", { without }).setup.isOpen,
+    memberOf("c", { without, environment }).setup.isOpen,
+  ]).toEqual([false, false, true]);
   const fakes = fakeServices();
   const report = { ...(await fakes.doctor.examine()), open: ["c"] };
   const app = createApp({ ...fakes, doctor: { examine: async () => report } });

@@ -5,13 +5,17 @@ import { endpoints } from "#api/endpoints.ts";
 import { operationOf } from "#api/operations.ts";
 import { isAudited } from "#http/middleware/audit.ts";
 import { StorageError } from "#storage/store.ts";
-import { Members } from "#test/auth/members.ts";
+import { Members, OPERATOR } from "#test/auth/members.ts";
 
-const EVA = "eva:SECRET";
+const EVA = "eva:SECRET-password";
 
 async function server() {
   const [member] = await new Members().start();
-  await member.must(undefined, "POST /users", { name: "eva", password: "SECRET", type: "admin" });
+  await member.must(OPERATOR, "POST /users", {
+    name: "eva",
+    password: "SECRET-password",
+    type: "admin",
+  });
   const entries = () =>
     member.fakes.logged
       .filter(({ context }) => context.service === "audit")
@@ -21,14 +25,14 @@ async function server() {
 
 test("each change is logged once with its user and object, and without secrets", async () => {
   const { member, entries } = await server();
-  const browser = await member.signIn("eva", "SECRET");
+  const browser = await member.signIn("eva", "SECRET-password");
   const { token, id } = await member.must(browser, "POST /tokens", {
     name: "ci",
     permissions: ["all"],
   });
   const handler = { id: "h", kind: "post", options: { url: "http://h/SECRET" } };
   await member.must(token, "POST /alerts/topics/app/handlers", handler);
-  await member.must(undefined, "DELETE /alerts/topics/app/handlers/h?u=eva&p=SECRET");
+  await member.must(undefined, "DELETE /alerts/topics/app/handlers/h?u=eva&p=SECRET-password");
   const alerts = [{ topic: "app", event: "cpu:nil" }];
   await member.must(EVA, "POST /alerts/acks", { alerts, action: "ack" });
   await member.must(EVA, "POST /config/smtp/", { set: { password: "SECRET" } });
@@ -84,7 +88,7 @@ test("rejected requests are not logged, but a failure that may have changed some
   await member.call(undefined, "POST /sessions", { name: "eva", password: "wrong" });
   expect(entries()).toHaveLength(1);
   spyOn(member.store, "commit").mockRejectedValue(new StorageError("disk full"));
-  await member.call(EVA, "PATCH /users/eva", { password: "new" });
+  await member.call(EVA, "PATCH /users/eva", { password: "new-password" });
   expect(entries().at(-1)).toMatchObject({ object: "/users/eva", status: 500 });
 });
 

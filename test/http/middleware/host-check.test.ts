@@ -4,7 +4,6 @@
  */
 
 import { expect, test } from "bun:test";
-import { UserService } from "#auth/user-service.ts";
 import type { HttpSettings } from "#http/services.ts";
 import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
@@ -90,19 +89,15 @@ test("a page of allowed-origins may use any name", async () => {
   expect((await from("http://k.example:9092")).status).toBe(403);
 });
 
-test("the host check applies until an administrator exists, and authentication applies afterwards", async () => {
-  const services = fakeServices({ authEnabled: true });
-  const users = new UserService(services, 4);
-  const app = createApp({ ...services, users });
-  const make = async (name: string) => {
-    const body = JSON.stringify({ name, type: "admin", password: "p" });
-    const headers = { ...FIREFOX, "Content-Type": "application/json" };
-    const url = "http://evil.example:9092/kapacitor/v1/users";
-    return (await app.handle(new Request(url, { method: "POST", headers, body }))).status;
-  };
-  expect(await make("eve")).toBe(403);
-  await users.create("root", { password: "p", type: "admin" });
-  expect(await make("eve")).toBe(401);
+test("a server that needs credentials has no host check, because they stop such a page", async () => {
+  const app = createApp(fakeServices({ anonymousAccess: "send" }));
+  const status = async (path) =>
+    (
+      await app.handle(
+        new Request(`http://alias.example/kapacitor/v1${path}`, { headers: FIREFOX }),
+      )
+    ).status;
+  expect([await status("/sessions"), await status("/tasks")]).toEqual([200, 401]);
 });
 
 const SERVICE = "kapacitor.monitoring.svc";

@@ -56,7 +56,6 @@ test("a value of another type is not converted", async () => {
 test.each([
   ["PUT /alerts/topics/t/handlers/h", 404],
   ["POST /storage/stores/none", 404],
-  ["POST /sessions", 501],
 ])("%s reports %d before it looks at the body", async (line, status) => {
   expect(await ask(line, "{")).toMatchObject({ status });
 });

@@ -84,14 +84,16 @@ test("a new password needs the current one, ends sessions, and keeps the permiss
   const { token } = await users.signIn("anna", "p");
   const change = async (current: string, password: string) =>
     (await ask("anna", "PUT", "/sessions/password", { current, password })).status;
-  expect([await change("wrong", "new"), await change("p", ""), await change("p", "new")]).toEqual([
-    403, 400, 204,
-  ]);
+  expect([
+    await change("wrong", "new-password"),
+    await change("p", ""),
+    await change("p", "new-password"),
+  ]).toEqual([403, 400, 204]);
   expect([users.sessionUser(token), await users.verify("anna", "p")]).toEqual([
     undefined,
     undefined,
   ]);
-  expect(await users.verify("anna", "new")).toEqual({
+  expect(await users.verify("anna", "new-password")).toEqual({
     name: "anna",
     isAdmin: false,
     permissions: ["respond"],

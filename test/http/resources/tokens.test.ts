@@ -2,13 +2,17 @@
 
 import { expect, test } from "bun:test";
 import { DAY_MS } from "#lib/time-units.ts";
-import { Members } from "#test/auth/members.ts";
+import { Members, OPERATOR } from "#test/auth/members.ts";
 
-const EVA = "eva:pw";
+const EVA = "eva:long-enough";
 
 async function server() {
   const [member] = await new Members().start();
-  await member.must(undefined, "POST /users", { name: "eva", password: "pw", type: "admin" });
+  await member.must(OPERATOR, "POST /users", {
+    name: "eva",
+    password: "long-enough",
+    type: "admin",
+  });
   const create = (body: object, caller = EVA) =>
     member.must(caller, "POST /tokens", { name: "ci", permissions: ["all"], ...body });
   const status = async (token: string, request = "GET /tasks", body?: object) =>
@@ -70,9 +74,9 @@ test("a token survives a restart, and stops working when it expires or is revoke
 
 test("a token is revoked for good when its creator is no longer an administrator", async () => {
   const { member, create, status } = await server();
-  await member.must(EVA, "POST /users", { name: "max", password: "pw", type: "admin" });
-  const { token } = await create({}, "max:pw");
-  await member.must(EVA, "PATCH /users/max", { password: "new" });
+  await member.must(EVA, "POST /users", { name: "max", password: "long-enough", type: "admin" });
+  const { token } = await create({}, "max:long-enough");
+  await member.must(EVA, "PATCH /users/max", { password: "new-password" });
   expect(await status(token)).toBe(200);
   await member.must(EVA, "PATCH /users/max", { type: "normal" });
   await member.must(EVA, "PATCH /users/max", { type: "admin" });

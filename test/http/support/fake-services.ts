@@ -14,6 +14,7 @@ import { changePacks } from "#apply/history/entry.ts";
 import { Owners } from "#apply/owners.ts";
 import { Transactions } from "#apply/transactions.ts";
 import { AckLinks } from "#auth/ack-links.ts";
+import { UserService } from "#auth/user-service.ts";
 import { sealer } from "#changes/kinds.ts";
 import type { ClusterView, MemberId, Membership, MemberView } from "#cluster/ports.ts";
 import { PROTOCOL } from "#cluster/protocol.ts";
@@ -28,6 +29,7 @@ import type {
   WriteChunk,
   WriteOutcome,
 } from "#engine/ports.ts";
+import { RefusedClients } from "#health/checks/refused-clients.ts";
 import type { HttpServices, Profiler, TimedEntry } from "#http/services.ts";
 import { ReplicaDedup } from "#ingest/subscriptions/replica-dedup.ts";
 import { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
@@ -355,6 +357,8 @@ export interface FakeServices extends HttpServices {
   readonly levels: LogLevel[];
 }
 
+export const OPERATOR_TOKEN = `kap_${"o".repeat(43)}`;
+
 /** A fresh world, its clock at a fixed time; `settings` override the defaults. */
 export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): FakeServices {
   const clock = new VirtualClock(parseTime("2026-11-22T06:27:41.677538083Z") ?? ZERO_TIME);
@@ -437,7 +441,6 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
     subscriptions: {
       count: () => 2,
       permissionOf: (token) => (token === "t0ken" ? "write_points:telegraf" : undefined),
-      hasTokens: () => false,
       relink: async () => {},
       doubled: new WriteDedup(clock),
       replicas: new ReplicaDedup(clock, () => 1),
@@ -486,6 +489,10 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       hostname: "nodeA01",
       names: () => ["nodeA01", "nodeA01.corp.example"],
     },
+    users: new UserService({ store, clock, random: new SeededRandom(0) }, 4),
+    operatorToken: { path: "/data/operator.token", matches: (token) => token === OPERATOR_TOKEN },
+    refusedClients: new RefusedClients({ clock, store, send: async () => true }),
+    consentToJoin: () => undefined,
     process: {
       started: { ms: 1_600_000_000_000, ns: 0 },
       commandLine: ["kapacitord", "-config", "k.conf"],
@@ -496,6 +503,9 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       defaultRetentionPolicy: "",
       logEnabled: false,
       authEnabled: false,
+      // Most tests are about an endpoint, and not about who may call it.
+      anonymousAccess: "unrestricted",
+      checksPasswords: false,
       allowedOrigins: [],
       allowedHosts: [],
       publicUrl: "",

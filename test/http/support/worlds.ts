@@ -27,6 +27,7 @@ const WORLDS: Readonly<Record<string, () => Promise<App>>> = {
   "debug-open.txt": async () => createApp(fakeServices({ ...GUARDED, pprofEnabled: true })),
   "ends.txt": alerts,
   "marks.txt": async () => alertWorld().app,
+  "owner.txt": async () => createApp(fakeServices({ anonymousAccess: "send" })),
   "pages.txt": async () => alertWorld().app,
   "tokens.txt": guarded,
   "users.txt": guarded,

@@ -1,0 +1,102 @@
+/** Opens a sign-in link, and then offers to create the first administrator. */
+
+import { useEffect, useState } from "preact/hooks";
+import { PASSWORD_LENGTH_MIN } from "#domain/passwords.ts";
+import { type ApiError, call, setConnectionState } from "../api/api.ts";
+import { InputField } from "../components/form.tsx";
+import { setTitle } from "../components/title.ts";
+
+interface Props {
+  readonly secret: string;
+  readonly onDone: () => void;
+}
+
+export function OwnerLink({ secret, onDone }: Props) {
+  const [needsAdmin, setNeedsAdmin] = useState(false);
+  const [errorText, setErrorText] = useState("");
+  const finish = (): void => {
+    setConnectionState("connected");
+    onDone();
+    location.replace("#alerts");
+  };
+  useEffect(() => {
+    setTitle("Sign in");
+    call("POST /owner-sessions", { body: { secret } }).then(
+      ({ operator }) => (operator?.["needs-admin"] ? setNeedsAdmin(true) : finish()),
+      ({ message }: ApiError) => setErrorText(`Could not sign in: ${message}.`),
+    );
+  }, [secret]);
+  if (needsAdmin) return <FirstAdmin onDone={finish} />;
+  return (
+    <main class="sign-in">
+      <h1>Sign in to Kapacitor</h1>
+      {errorText === "" ? (
+        <p role="status">Signing in…</p>
+      ) : (
+        <>
+          <p class="failure" role="alert">
+            {errorText}
+          </p>
+          <a class="link" href="#alerts">
+            Continue without the link
+          </a>
+        </>
+      )}
+    </main>
+  );
+}
+
+function FirstAdmin({ onDone }: Pick<Props, "onDone">) {
+  const [name, setName] = useState("");
+  const [password, setPassword] = useState("");
+  const [errorText, setErrorText] = useState("");
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const body = { name: name.trim(), password };
+    try {
+      await call("POST /users", { body: { ...body, type: "admin" } });
+      await call("POST /sessions", { body });
+      onDone();
+    } catch (error) {
+      setErrorText(`Could not create the administrator: ${(error as ApiError).message}.`);
+    }
+  };
+  return (
+    <main class="sign-in">
+      <h1>Create the first administrator</h1>
+      <p>You will sign in with this username and password, and can add users for your team.</p>
+      <form onSubmit={submit}>
+        <InputField
+          label="Username"
+          value={name}
+          autoComplete="username"
+          autoCapitalize="none"
+          required
+          onChange={setName}
+        />
+        <InputField
+          label="Password"
+          type="password"
+          value={password}
+          autoComplete="new-password"
+          required
+          minLength={PASSWORD_LENGTH_MIN}
+          onChange={setPassword}
+        />
+        {errorText !== "" && (
+          <p class="failure" role="alert">
+            {errorText}
+          </p>
+        )}
+        <button type="submit" class="primary">
+          Create administrator
+        </button>
+      </form>
+      <p>
+        <button type="button" class="link" onClick={onDone}>
+          Skip, and continue as the operator for today
+        </button>
+      </p>
+    </main>
+  );
+}
