@@ -56,8 +56,11 @@ export async function openPage(
 /** Gives the page a session of the server's owner, as a sign-in link does. */
 export async function signIn(page: Page, origin: string): Promise<void> {
   const post = (path: string, body: string | null): Promise<Response> =>
-    fetch(`${origin}/kapacitor/v1/sessions/${path}`, { method: "POST", body });
-  const { headers } = await post("owner", await (await post("links", null)).text());
+    fetch(`${origin}/kapacitor/v1/${path}`, { method: "POST", body });
+  const { headers } = await post(
+    "owner-sessions",
+    await (await post("sessions/links", null)).text(),
+  );
   const cookies = headers.getSetCookie().map((text) => Bun.Cookie.parse(text));
   await page.context().addCookies(cookies.map(({ name, value }) => ({ name, value, url: origin })));
 }

@@ -42,7 +42,7 @@ test("each change is logged once with its user and object, and without secrets",
   });
   await member.must(browser, "DELETE /sessions");
   expect(entries()).toMatchObject([
-    { user: "-", action: "createUser", object: "/users", name: "eva", status: 200 },
+    { user: "operator", action: "createUser", object: "/users", name: "eva", status: 200 },
     { user: "eva", action: "signIn", object: "/sessions" },
     { user: "eva", action: "createToken", object: `/tokens/${id}`, name: "ci" },
     { user: "token:ci", action: "createHandler", object: "/alerts/topics/app/handlers/h" },
