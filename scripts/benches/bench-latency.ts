@@ -65,19 +65,19 @@ export async function latency(pointsPerSecond: number, scale: number): Promise<F
 const AGENTS = 200;
 /** All agents start within this time. */
 const BEGIN_MS = 1_000;
-const ADMIN = "u=root&p=secret";
+const ADMIN = "u=root&p=long-secret";
 const ENVIRONMENT = ["KAPACITOR_HTTP_AUTH_ENABLED=true", "KAPACITOR_AUTH_ENABLED=true"];
 
 async function logins(scale: number): Promise<Figures> {
   await using receiver = await Receiver.start();
   await using daemon = await BenchDaemon.start({ environment: ENVIRONMENT });
-  await daemon.request("/users", { name: "root", password: "secret", type: "admin" });
+  await daemon.request("/users", { name: "root", password: "long-secret", type: "admin" });
   const agents = Array.from({ length: Math.ceil(AGENTS * scale) }, (_, i) => `agent${i}`);
   for (const name of agents) {
     const permissions = ["write_points"];
     await daemon.request(`/users?${ADMIN}`, {
       name,
-      password: "secret",
+      password: "long-secret",
       type: "normal",
       permissions,
     });
@@ -94,7 +94,7 @@ async function logins(scale: number): Promise<Figures> {
   const answers = Promise.all(
     agents.map(async (name, i) => {
       await Bun.sleep((i * BEGIN_MS) / agents.length);
-      const given = `${daemon.url}${WRITE_PATH}&u=${name}&p=secret`;
+      const given = `${daemon.url}${WRITE_PATH}&u=${name}&p=long-secret`;
       const { status } = await fetch(given, { method: "POST", body: "x v=1", timeout: false });
       return { status, at: performance.now() };
     }),

@@ -216,7 +216,10 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
         await PodLab.open(network, manifestsOf(["m"], first), first.ca),
         (one) => one.close(),
       );
-      const api = async (pod, path) => (await pod.request(`/kapacitor/v1/${path}`)).json();
+      const api = async (pod, path) => {
+        const headers = { Authorization: `Bearer ${lab.operatorToken(pod)}` };
+        return (await pod.request(`/kapacitor/v1/${path}`, { headers })).json();
+      };
       const startAll = () => Promise.all([0, 1, 2].map((ordinal) => lab.ready(lab.start(ordinal))));
       const united = async () => {
         let views = [];

@@ -16,6 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { daemonLog } from "#scripts/lab/daemon-log.ts";
 import { BINARY } from "#scripts/lab/lab.ts";
+import { operatorToken } from "#scripts/lab/operator.ts";
 import { writeVolume } from "#test/support/kubelet-volume.ts";
 import { until } from "#test/support/until.ts";
 import { serveDns, writeEtc } from "./cluster-dns.ts";
@@ -148,6 +149,10 @@ export class PodLab {
     const future = [0, 1, 2].map((next) => this.#hosts + next);
     for (const other of [...others, ...future]) this.#network.cutOneWay(other, pod.host);
     return code;
+  }
+
+  operatorToken({ name }) {
+    return operatorToken(join(this.#directory, `data-${name}`));
   }
 
   deleteClaim({ name }) {

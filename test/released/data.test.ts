@@ -25,8 +25,9 @@ test.concurrent.each(RELEASED)(
     const command = existsSync(own) ? [own] : [join(import.meta.dir, "check.ts"), version];
     // The checks stop and start members, so their ports must be reserved against other tests.
     const PORT = String(await freePort("127.0.0.1", PORT_OFFSETS));
+    // They also read servers that have no users.
     const run = await Bun.$`${process.execPath} ${command}`
-      .env({ ...process.env, PORT })
+      .env({ ...process.env, PORT, KAPACITOR_HTTP_ANONYMOUS_ACCESS: "unrestricted" })
       .quiet()
       .nothrow();
     expect(run.stdout.toString()).toEndWith(" 0 missing\n");

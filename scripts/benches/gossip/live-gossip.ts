@@ -319,6 +319,7 @@ export class LiveGossip {
   /** Adds a member with retries, because the first connection can time out on a busy machine. */
   async #add(member: Watched): Promise<void> {
     const body = { "rpc-address": member.process.rpcAddress };
+    await this.#call(member, "POST", "cluster/consent");
     for (let left = ADD_TRIES; ; left--) {
       try {
         await this.#call(this.#first, "POST", "cluster/members", body);

@@ -94,6 +94,7 @@ test("a handler crosses the RPC port in clear text only after member decrypt", a
     await process.kill("SIGTERM");
     process.configure({ rpc: `advertise-address = "${addresses.at(-1)}"` });
     await process.start();
+    await request({ process }, "POST /cluster/consent");
   }
   const define = async (id: string): Promise<void> => {
     const path = "alerts/topics/t/handlers";

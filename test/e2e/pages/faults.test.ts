@@ -189,12 +189,12 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await process.kill();
     process.launch = WITH_USERS;
     await process.start();
-    await api(2, "POST", "/users", { name: "ann", password: "secret", type: "admin" });
+    await api(2, "POST", "/users", { name: "ann", password: "long-secret", type: "admin" });
     proxy.target = process.url;
     const page = await browser.newPage();
     const signIn = async (): Promise<void> => {
       await page.getByLabel("Username").fill("ann");
-      await page.getByLabel("Password").fill("secret");
+      await page.getByLabel("Password").fill("long-secret");
       await page.getByRole("button", { name: "Sign in" }).click();
     };
     // Open the URL that a notification links to.

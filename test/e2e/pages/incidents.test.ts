@@ -26,7 +26,7 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
   let browser: Browser;
 
   async function api(method: string, path: string, body?: object) {
-    const headers = { authorization: `Basic ${btoa("root:secret")}` };
+    const headers = { authorization: `Basic ${btoa("root:long-secret")}` };
     const url = new URL(path, `${daemon.url}/kapacitor/v1/`);
     const response = await fetch(url, { method, headers, body: JSON.stringify(body) });
     const text = await response.text();
@@ -35,13 +35,13 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
   }
 
   const cli = (...args: string[]) =>
-    mustRun("kapacitor", "-url", daemon.url.replace("//", "//root:secret@"), ...args);
+    mustRun("kapacitor", "-url", daemon.url.replace("//", "//root:long-secret@"), ...args);
 
   async function signIn(name: string, hash: string) {
     const { page } = await openPage(browser, daemon.url, { viewport: { width: 390, height: 760 } });
     await page.goto(`${daemon.url}/#${hash}`);
     await page.getByLabel("Username").fill(name);
-    await page.getByLabel("Password").fill("secret");
+    await page.getByLabel("Password").fill("long-secret");
     await page.getByRole("button", { name: "Sign in" }).click();
     return page;
   }
@@ -61,8 +61,8 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
       startLone({ directory, http, sections }),
       openBrowser(),
     ]);
-    await api("POST", "users", { name: "root", password: "secret", type: "admin" });
-    await api("POST", "users", { name: "anna", password: "secret", permissions: ["respond"] });
+    await api("POST", "users", { name: "root", password: "long-secret", type: "admin" });
+    await api("POST", "users", { name: "anna", password: "long-secret", permissions: ["respond"] });
     const ways = [
       { kind: "post", options: { endpoint: "pager" } },
       { kind: "twilio", after: "30m", options: { call: "+12025550100" } },
@@ -175,7 +175,7 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
   });
 
   test("a responder pages the calendar, and changes their time off, phone and password", async () => {
-    await api("POST", "users", { name: "ben", password: "secret", permissions: ["respond"] });
+    await api("POST", "users", { name: "ben", password: "long-secret", permissions: ["respond"] });
     await api("PUT", "people/ben", {
       zone: "UTC",
       ways: [{ kind: "twilio", options: { call: "+12025550101" } }],
@@ -199,7 +199,7 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
 
     await page.locator(".who summary").click();
     await page.getByRole("link", { name: "Change password" }).click();
-    await page.getByLabel("Current password").fill("secret");
+    await page.getByLabel("Current password").fill("long-secret");
     for (const field of await page.getByLabel("new password").all())
       await field.fill("another one");
     await page.getByRole("button", { name: "Change password" }).click();

@@ -354,7 +354,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
       `${before.replace("[http]", "[http]\n  auth-enabled = true")}\n[auth]\n  enabled = true\n`,
     );
     await start();
-    await api("POST", "/users", { name: "ann", password: "secret", type: "admin" });
+    await api("POST", "/users", { name: "ann", password: "long-secret", type: "admin" });
 
     await page.goto(`${daemon.url}/#tasks`);
     await page.getByRole("heading", { name: "Sign in to Kapacitor" }).waitFor();
@@ -366,7 +366,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     };
     await signIn("wrong");
     await page.getByText("Incorrect username or password.").waitFor();
-    await signIn("secret");
+    await signIn("long-secret");
     await page.getByRole("heading", { name: "Rules" }).waitFor();
     expect(await page.evaluate("document.cookie")).toBe("");
     const [cookie] = await page.context().cookies();

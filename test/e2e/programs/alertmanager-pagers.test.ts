@@ -23,8 +23,8 @@ test.skipIf(missingProgram("alertmanager") !== undefined).each(Object.keys(CONFI
     const phone = new HttpReceiver();
     undo.push(() => phone.close());
     await using daemon = await daemonWith("[auth]\nenabled = true", "auth-enabled = true");
-    await api(daemon.url, "/users", { name: "root", password: "secret", type: "admin" });
-    const asAdmin = (path, body) => api(daemon.url, `${path}?u=root&p=secret`, body);
+    await api(daemon.url, "/users", { name: "root", password: "long-secret", type: "admin" });
+    const asAdmin = (path, body) => api(daemon.url, `${path}?u=root&p=long-secret`, body);
     const { token } = await asAdmin("/tokens", { name: "am", permissions: ["integration"] });
     const routes = { route: ROUTE, receivers: [{ name: "ops", rota_configs: [{ rota: "ops" }] }] };
     const ways = [{ kind: "post", options: { url: phone.url } }];

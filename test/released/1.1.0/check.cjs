@@ -94,7 +94,7 @@ function copy(isAnHourLater) {
 async function start(name) {
   const log = join(folder, `${name}.log`);
   const clock = offset === 0 ? {} : { LD_PRELOAD: faketime, FAKETIME: `${offset > 0 ? "+" : ""}${offset}`, FAKETIME_DONT_FAKE_MONOTONIC: "1" };
-  const env = { PATH: process.env.PATH, HOME: folder, ...clock };
+  const env = { PATH: process.env.PATH, HOME: folder, KAPACITOR_HTTP_ANONYMOUS_ACCESS: "unrestricted", ...clock };
   const child = spawn(bin, ["kapacitord", "-config", `${name}.conf`], { cwd: folder, env, stdio: ["ignore", "ignore", fs.openSync(log, "a")] });
   child.ended = new Promise((done) => child.once("exit", done));
   running.set(name, child);

@@ -103,7 +103,7 @@ function environment() {
   // The machine's clock may be shifted by libfaketime too, as when this check is tried at a later date.
   const shift = offset + Number(process.env.FAKETIME ?? 0);
   const clock = shift === 0 ? {} : { LD_PRELOAD: faketime, FAKETIME: `${shift > 0 ? "+" : ""}${shift}`, FAKETIME_DONT_FAKE_MONOTONIC: "1" };
-  return { PATH: process.env.PATH, HOME: folder, KAPACITOR_HOSTNAME: host, ...clock };
+  return { PATH: process.env.PATH, HOME: folder, KAPACITOR_HTTP_ANONYMOUS_ACCESS: "unrestricted", KAPACITOR_HOSTNAME: host, ...clock };
 }
 
 async function start(name) {

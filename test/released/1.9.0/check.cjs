@@ -124,7 +124,7 @@ class Server {
     const shift = this.world.offset + Number(process.env.FAKETIME ?? 0);
     const clock = { LD_PRELOAD: faketime, FAKETIME: `${shift < 0 ? "" : "+"}${shift}${speed ? ` x${speed}` : ""}`, FAKETIME_DONT_FAKE_MONOTONIC: speed ? "0" : "1" };
     const proxy = { HTTP_PROXY: `http://127.0.0.1:${this.world.proxy}`, NO_PROXY: this.host };
-    return { PATH: process.env.PATH, HOME: this.folder, KAPACITOR_HOSTNAME: this.host, ...proxy, ...clock };
+    return { PATH: process.env.PATH, HOME: this.folder, KAPACITOR_HTTP_ANONYMOUS_ACCESS: "unrestricted", KAPACITOR_HOSTNAME: this.host, ...proxy, ...clock };
   }
 
   /** Starts anew if another program was quicker at a port. */

@@ -146,7 +146,7 @@ class Server {
     // The machine's clock may be shifted by libfaketime too, as when this check is tried at a later date.
     const shift = world.offset + Number(process.env.FAKETIME ?? 0);
     const clock = { LD_PRELOAD: faketime, FAKETIME: `${shift < 0 ? "" : "+"}${shift}`, FAKETIME_DONT_FAKE_MONOTONIC: "1" };
-    const env = { PATH: process.env.PATH, HOME: folder, KAPACITOR_HOSTNAME: host, HTTP_PROXY: `http://127.0.0.1:${world.proxy}`, NO_PROXY: host, ...clock };
+    const env = { PATH: process.env.PATH, HOME: folder, KAPACITOR_HTTP_ANONYMOUS_ACCESS: "unrestricted", KAPACITOR_HOSTNAME: host, HTTP_PROXY: `http://127.0.0.1:${world.proxy}`, NO_PROXY: host, ...clock };
     const log = join(folder, `${name}-${this.ports.HTTP}.log`);
     const child = spawn(bin, ["kapacitord", "-config", "kapacitor.conf"], { cwd: folder, env, stdio: ["ignore", "ignore", fs.openSync(log, "a")] });
     const ended = new Promise((done) => child.once("exit", done));
