@@ -47,7 +47,7 @@ export function stepsOf(page: string): readonly Step[] {
 }
 
 /** Matches external URLs. The page's own addresses have already been replaced. */
-const ELSEWHERE = /\bhttps?:\/\/(?!127\.0\.0\.1[:/]|\$)[^\s'"]+/;
+const ELSEWHERE = /\bhttps?:\/\/(?!(\w+:\$\w+@)?127\.0\.0\.1[:/]|\$)[^\s'"]+/;
 
 const EXTEND = `'${process.execPath}' '${join(import.meta.dir, "extend-yaml.ts")}'`;
 

@@ -49,19 +49,19 @@ test("refusals name a flag, a variable or a command", async () => {
   await using stack = new AsyncDisposableStack();
   const request = await start(stack, []);
   const foreign = { Origin: "https://other.example", "Content-Type": "text/plain" };
-  for (const [path, init, advice, status = 403] of [
+  for (const [path, init, advice] of [
     [
       "/",
       { headers: { Host: "ops.example", "User-Agent": "Mozilla/5.0" } },
       "KAPACITOR_HTTP_ALLOWED_HOSTS_0=ops.example",
     ],
     ["/api/v2/alerts", { method: "POST", headers: foreign }, "KAPACITOR_HTTP_ALLOWED_ORIGINS_0"],
-    ["/kapacitor/v1/tasks", { method: "POST", body: "{}" }, "token create", 401],
-    ["/kapacitor/v1/config", {}, "token create", 401],
+    ["/kapacitor/v1/tasks", { method: "POST", body: "{}" }, "KAPACITOR_HTTP_ANONYMOUS_ACCESS"],
+    ["/kapacitor/v1/config", {}, "token create"],
   ]) {
     const response = await request(path, init);
     expect([response.status, await response.text()]).toEqual([
-      status,
+      403,
       expect.stringContaining(advice),
     ]);
   }

@@ -70,8 +70,7 @@ test("a cluster forms, survives new addresses and a lost disk, and obeys member 
     (await probe(early[0], "ready")).includes("waiting to join"),
   );
   await early[0].logged("found 2 of 3 initial members");
-  const own = { name: "local", password: "password-2", type: "admin" };
-  await fetch(`${early[1].url}/kapacitor/v1/users`, { method: "POST", body: JSON.stringify(own) });
+  mustRun("-url", early[1].url, "user", "add", "local", "-admin", "-password", "password-2");
   const asLocal = ({ url }) => url.replace("//", "//local:password-2@");
   expect(cli("kapacitorctl", "doctor", "-url", asLocal(early[1])).stdout).toContain(
     "waiting to join",
@@ -80,7 +79,7 @@ test("a cluster forms, survives new addresses and a lost disk, and obeys member 
   await early[0].kill();
   const [founder] = await start(1, [0]);
   const user = { name: "admin", password: "password-1", type: "admin" };
-  await fetch(`${founder.url}/kapacitor/v1/users`, { method: "POST", body: JSON.stringify(user) });
+  mustRun("-url", founder.url, "user", "add", user.name, "-admin", "-password", user.password);
   await early[0].start();
   const first = [founder, ...early];
   for (const member of first) await ready(member);

@@ -84,7 +84,7 @@ data_dir = "${folder}/data"
     return stdout;
   };
 
-  run("kapacitorctl", "member", "list", "-url", second);
+  expect(cli("kapacitorctl", "member", "list", "-url", second).stderr).toContain("can add it");
   expect(cli("kapacitorctl", "member", "add", "-url", first, `${HOST}:${rpc + 200}`).code).toBe(0);
   expect(run("kapacitorctl", "member", "list", "-url", second).match(/ alive$/gm)).toHaveLength(2);
   for (const instance of INSTANCES)
