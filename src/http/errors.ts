@@ -12,6 +12,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
 import { RequestError } from "#lib/request-error.ts";
+import { InvalidRecordError } from "#lib/shared-records.ts";
 import { StorageError } from "#storage/store.ts";
 
 /**
@@ -103,6 +104,7 @@ export function asApiError(thrown: unknown): ApiError {
     const { code, message, reason } = thrown;
     return new ApiError(STATUS[reason], message, reason === "overloaded" ? "text" : "json", code);
   }
+  if (thrown instanceof InvalidRecordError) return badRequest(thrown.message);
   if (thrown instanceof StorageError) return failure(thrown.message);
   return failure(`internal error: ${errorMessage(thrown)}`);
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Read } from "./input/validation.ts";
-import { type Saved, SharedRecordError } from "./shared-records.ts";
+import { InvalidRecordError, type Saved, SharedRecordError } from "./shared-records.ts";
 
 export type EditResult<T> =
   | {
@@ -57,7 +57,7 @@ export class Edits {
       return { kind: "done", value: end.value, unreached };
     } catch (error) {
       if (!(error instanceof SharedRecordError)) throw error;
-      return refused("full", error.message);
+      return refused(error instanceof InvalidRecordError ? "invalid" : "full", error.message);
     }
   }
 }

@@ -41,7 +41,7 @@ export class JournalWriter {
   }
 
   write(number: number, writes: readonly StoredWrite[]): void {
-    this.#deps.store.commit(writes.map(toWrite)).then(
+    this.#deps.store.commit(writes.map(toWrite), { skipsBadRows: true }).then(
       () => this.#runner.update(({ persistence }) => persistence.written(number, "stored")),
       (error: unknown) => {
         this.#deps.log.error("failed to store pending alerts, retrying", {

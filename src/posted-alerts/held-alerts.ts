@@ -1,7 +1,6 @@
 /** Stores which alerts are held, so that a restart neither confirms them nor prolongs the hold. */
 
 import { Type } from "@sinclair/typebox";
-import { isStorableKey } from "#storage/encode.ts";
 import { jsonCodec, put, remove, type Store, type Write } from "#storage/store.ts";
 
 /** The last `endsAt` of each held alert, by ID. */
@@ -40,8 +39,10 @@ export class HeldAlerts {
 
   #write(write: Write): void {
     this.version++;
-    if (!isStorableKey(write.key) || this.#writes.push(write) > 1) return;
+    if (this.#writes.push(write) > 1) return;
     // The store reports a failing disk. Without its row, a hold begins again after a restart.
-    queueMicrotask(() => this.#store.commit(this.#writes.splice(0)).catch(() => {}));
+    queueMicrotask(() =>
+      this.#store.commit(this.#writes.splice(0), { skipsBadRows: true }).catch(() => {}),
+    );
   }
 }

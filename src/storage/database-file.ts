@@ -29,9 +29,11 @@ import { linkAs, lockHolder } from "./bolt-lock.ts";
 import { HOW_TO_RESTORE, restoreHintFor } from "./damage.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { encodeWrites } from "./encode.ts";
+import { stampDatabase } from "./flush/commit-marker.ts";
+import { examineWal } from "./flush/damaged-wal.ts";
 import { tablesOf } from "./layouts/registry.ts";
 import { CHECKPOINT_PAGES, LOCK_WAIT_MS, WAL_BYTES_KEPT } from "./limits.ts";
-import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
+import { type AnyTableCodec, StorageError, type UnreadableRow, type Write } from "./store.ts";
 import { SCHEMA_VERSION } from "./upgrade/step.ts";
 import { StoredRows } from "./upgrade/stored-rows.ts";
 import { type Upgrade, upgradeDatabase } from "./upgrade/upgrade.ts";
@@ -55,6 +57,12 @@ export interface Conversions {
   readonly upgrade?: Upgrade;
 }
 
+export interface OpenDatabase {
+  readonly database: Database;
+  /** Set if the write-ahead log has lost commits that were on disk. */
+  readonly lostCommits: UnreadableRow | undefined;
+}
+
 /**
  * Opens the file exclusively, creating or migrating it as needed. Throws `StorageError` if the file
  * is foreign, newer, corrupt or in use.
@@ -64,7 +72,7 @@ export function openDatabaseFile(
   kinds: readonly AnyTableCodec[],
   log: Log,
   { importBolt, upgrade }: Conversions,
-): Database {
+): OpenDatabase {
   checkKindNames(kinds);
   const state = recognise(path);
   if (state === "absent") {
@@ -109,13 +117,12 @@ function diskProblem(path: string): string {
       fsyncSync(file);
     } finally {
       closeSync(file);
+      rmSync(probe, { force: true });
     }
     return "";
   } catch (cause) {
     const remedy = isDiskFull(cause) ? "; free some space there" : "";
     return `: ${DISK_PROBLEMS[errorCode(cause)] ?? errorMessage(cause)} in ${dirname(path)}${remedy}`;
-  } finally {
-    rmSync(probe, { force: true });
   }
 }
 
@@ -329,6 +336,7 @@ function createFile(path: string, kinds: readonly AnyTableCodec[], writes: reado
       database.run(`PRAGMA application_id = ${APPLICATION_ID}`);
       database.run(`PRAGMA user_version = ${SCHEMA_VERSION}`);
       createTables(database, kinds);
+      stampDatabase(database);
       const known = new Map(kinds.map((kind) => [kind.name, kind]));
       const encoded = encodeWrites(writes, (name) => known.has(name));
       const newest = new Map(encoded.map((one) => [`${one.table} ${one.key}`, one]));
@@ -346,7 +354,8 @@ function createFile(path: string, kinds: readonly AnyTableCodec[], writes: reado
     renameSync(building, path);
     syncDirectory(dirname(path));
   } catch (cause) {
-    rmSync(building, { force: true });
+    // On a read-only disk, even the removal of a missing file fails.
+    if (existsSync(building)) rmSync(building, { force: true });
     const why = `${errorMessage(cause)}${diskProblem(path)}`;
     throw new StorageError(`cannot create database ${path}: ${why}`, { cause });
   }
@@ -360,7 +369,7 @@ function openOwn(
   kinds: readonly AnyTableCodec[],
   log: Log,
   upgrade: Upgrade | undefined,
-): Database {
+): OpenDatabase {
   const database = new Database(path, { readwrite: true, create: false });
   try {
     database.run(`PRAGMA busy_timeout = ${LOCK_WAIT_MS}`);
@@ -373,11 +382,15 @@ function openOwn(
     database.run(`PRAGMA journal_size_limit = ${WAL_BYTES_KEPT}`);
     database.run(`PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     const version = readVersion(database);
-    const addTables = (): void => createTables(database, kinds);
+    const lostCommits = examineWal(database, path);
+    const addTables = (): void => {
+      createTables(database, kinds);
+      if (version < SCHEMA_VERSION) stampDatabase(database);
+    };
     if (version >= SCHEMA_VERSION) database.transaction(addTables).immediate();
     else if (upgrade === undefined) throw cannotOpen(path, `has the outdated schema ${version}`);
     else upgradeDatabase({ database, path, version, addTables }, upgrade, log);
-    return database;
+    return { database, lostCommits };
   } catch (error) {
     database.close();
     throw error;

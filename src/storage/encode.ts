@@ -6,11 +6,8 @@
 import { errorMessage } from "#lib/errors.ts";
 import { readBack } from "#lib/read-back.ts";
 import { HOW_TO_RESTORE } from "./damage.ts";
-import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
+import { VALUE_LENGTH_MAX } from "./limits.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
-
-/** A key of this many UTF-16 units cannot exceed `KEY_BYTES_MAX`. */
-const KEY_LENGTH_SAFE = KEY_BYTES_MAX / 3;
 
 /** A write with an encoded value. `text` is `undefined` for a deletion. */
 export interface EncodedWrite {
@@ -18,14 +15,6 @@ export interface EncodedWrite {
   readonly key: string;
   readonly text: string | undefined;
 }
-
-/** True if the key is well-formed and within the length limit. */
-export function isStorableKey(key: string): boolean {
-  return key.isWellFormed() && !isTooLong(key);
-}
-
-const isTooLong = (key: string): boolean =>
-  key.length > KEY_LENGTH_SAFE && Buffer.byteLength(key) > KEY_BYTES_MAX;
 
 /** Encodes all writes of a commit. Throws `StorageError` if one is invalid. */
 export function encodeWrites(
@@ -36,9 +25,6 @@ export function encodeWrites(
     const { key } = write;
     const table = write.kind.name;
     if (!known(table)) throw new StorageError(`unknown kind ${table}`);
-    if (!key.isWellFormed()) throw new StorageError(`${table}: a key is not well-formed text`);
-    if (isTooLong(key))
-      throw new StorageError(`${table}: a key is longer than ${KEY_BYTES_MAX} bytes`);
     return { table, key, text: encodeValue(write) };
   });
 }

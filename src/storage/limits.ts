@@ -3,9 +3,6 @@
  * `StorageError`.
  */
 
-/** Maximum key size in UTF-8 bytes. Keys combine only a few identifiers. */
-export const KEY_BYTES_MAX = 16 * 1024;
-
 /**
  * Maximum length of an encoded value in UTF-16 units, well above the snapshot of a very large task.
  */
@@ -39,6 +36,13 @@ export const FLUSH_PAUSE_MIN_MS = 1;
  * recovery must read the WAL, which is 16 MiB at this size.
  */
 export const CHECKPOINT_PAGES = 4_096;
+
+/**
+ * A checkpoint follows a change of a definition after this delay, so that a series of changes shares
+ * one. While alerts wait for the disk, it is put off in steps, at most for the same time again.
+ */
+export const CHECKPOINT_DELAY_MS = 2_000;
+export const CHECKPOINT_POSTPONED_MS = 20;
 
 /** The WAL is truncated to this size after a checkpoint. */
 export const WAL_BYTES_KEPT = 64 * 1024 * 1024;
@@ -93,3 +97,7 @@ export const SHARED_WRITE_STEP_MS = 250;
 
 /** Delay before failed writes are retried. */
 export const WRITE_RETRY_MS = 1_000;
+
+/** Commits that have failed for this long raise a health alert. It resolves after a quiet period. */
+export const FAILING_AFTER_MS = 5_000;
+export const FAILURE_FORGOTTEN_MS = 30_000;

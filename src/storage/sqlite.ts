@@ -16,13 +16,16 @@ import { errorCode, errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { DatabaseCopier, sizeOf } from "./copy/database-copier.ts";
 import { restoreHintFor } from "./damage.ts";
-import { type Conversions, openDatabaseFile } from "./database-file.ts";
-import { decodeValue, type EncodedWrite, encodeWrites } from "./encode.ts";
+import { type Conversions, type OpenDatabase, openDatabaseFile } from "./database-file.ts";
+import { type EncodedWrite, encodeWrites } from "./encode.ts";
+import { CommitMarker } from "./flush/commit-marker.ts";
 import { WalFile } from "./flush/log-file.ts";
-import { boundsOf } from "./key-order.ts";
 import { type Layout, layoutTable, type Row, type Sql } from "./layouts/layout.ts";
+import { escapeKey, plainTable } from "./layouts/plain-rows.ts";
 import { LAYOUTS } from "./layouts/registry.ts";
 import {
+  CHECKPOINT_DELAY_MS,
+  CHECKPOINT_POSTPONED_MS,
   COPIED_AT_ONCE_BYTES,
   FLUSH_PAUSE_MAX_MS,
   FLUSH_PAUSE_MIN_MS,
@@ -32,7 +35,7 @@ import {
 } from "./limits.ts";
 import {
   type AnyTableCodec,
-  type RangeOptions,
+  type CommitOptions,
   StorageError,
   type Store,
   type Table,
@@ -40,6 +43,7 @@ import {
   type UnreadableRow,
   type Write,
 } from "./store.ts";
+import { WriteFailures } from "./write-failures.ts";
 
 /** Counters since open, for statistics. */
 export interface StorageCounters {
@@ -65,10 +69,13 @@ export class SqliteStore implements Store {
   readonly #path: string;
   readonly #database: Database;
   readonly #walFile: WalFile;
+  readonly #marker: CommitMarker;
+  readonly #lostCommits: UnreadableRow | undefined;
+  readonly #failures: WriteFailures;
   readonly #copier: DatabaseCopier;
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #kinds: ReadonlyMap<string, WriteSql>;
+  readonly #kinds: ReadonlyMap<string, AnyTableCodec & WriteSql>;
   readonly #layouts = new Map<string, Layout>();
   readonly #sql: Sql = {
     run: (text, parameters) => this.#run(text, parameters),
@@ -93,6 +100,7 @@ export class SqliteStore implements Store {
   #isAwaited = false;
   /** Cancels the delayed flush of commits that may wait. */
   #cancelLateFlush: Cancel | undefined;
+  #cancelCheckpoint: Cancel | undefined;
   /**
    * Set after a failed flush. A later fsync may succeed even though earlier WAL pages were lost, so
    * the next commit forces a checkpoint.
@@ -103,11 +111,14 @@ export class SqliteStore implements Store {
   private constructor(
     path: string,
     kinds: readonly AnyTableCodec[],
-    services: { database: Database; clock: Clock; log: Log },
+    services: OpenDatabase & { clock: Clock; log: Log },
   ) {
     this.#path = path;
-    this.#kinds = new Map(kinds.map(({ name }) => [name, writeSql(name)]));
+    this.#kinds = new Map(kinds.map((kind) => [kind.name, { ...kind, ...writeSql(kind.name) }]));
     this.#database = services.database;
+    this.#marker = new CommitMarker(services.database, path);
+    this.#lostCommits = services.lostCommits;
+    this.#failures = new WriteFailures(services.clock);
     this.#walFile = new WalFile(path);
     this.#copier = new DatabaseCopier(path, services.database, services.clock);
     this.#clock = services.clock;
@@ -115,6 +126,8 @@ export class SqliteStore implements Store {
     for (const { name, layout } of kinds) {
       if (layout !== undefined) this.#layouts.set(name, LAYOUTS[layout].open(name, this.#sql));
     }
+    // The previous process may have been killed before its checkpoint.
+    if (this.#marker.position.frames > 0) this.#checkpointSoon();
   }
 
   /**
@@ -128,59 +141,65 @@ export class SqliteStore implements Store {
     log: Log,
     conversions: Conversions = {},
   ): SqliteStore {
-    const database = openDatabaseFile(path, kinds, log, conversions);
-    return new SqliteStore(path, kinds, { database, clock, log });
+    const opened = openDatabaseFile(path, kinds, log, conversions);
+    return new SqliteStore(path, kinds, { ...opened, clock, log });
   }
 
   table<T>(kind: TableCodec<T>): Table<T> {
     const { name } = kind;
     if (!this.#kinds.has(name)) throw new StorageError(`unknown kind ${name}`);
     const layout = this.#layouts.get(name);
-    if (layout !== undefined) return layoutTable(kind, layout);
-    const find = `SELECT key, value FROM "${name}" WHERE key = ?`;
-    return {
-      get: (key) => {
-        const row = this.#read(find, [key])[0];
-        return row === undefined ? undefined : decodeValue(kind, key, row.value);
-      },
-      has: (key) =>
-        this.#read(`SELECT key, '' AS value FROM "${name}" WHERE key = ?`, [key])[0] !== undefined,
-      entries: (range = {}) => {
-        const [sql, parameters] = rangeQuery(`SELECT key, value FROM "${name}"`, range);
-        return this.#read(sql, parameters).map(
-          (row) => [row.key, decodeValue(kind, row.key, row.value)] as const,
-        );
-      },
-      keys: (range = {}) => {
-        const [sql, parameters] = rangeQuery(`SELECT key, '' AS value FROM "${name}"`, range);
-        return this.#read(sql, parameters).map(({ key }) => key);
-      },
-      count: (prefix = "") => {
-        const select = `SELECT '' AS key, CAST(count(*) AS TEXT) AS value FROM "${name}"`;
-        const [sql, parameters] = conditions(select, { prefix });
-        return Number(this.#read(sql, parameters)[0]?.value);
-      },
-    };
+    return layout === undefined ? plainTable(kind, this.#sql) : layoutTable(kind, layout);
   }
 
-  skipUnreadablePacks(onSkipped: (pack: UnreadableRow) => void): void {
-    this.#sql.onUnreadable = onSkipped;
+  onDamage(onLoss: (lost: UnreadableRow) => void): void {
+    this.#sql.onUnreadable = onLoss;
+    if (this.#lostCommits !== undefined) onLoss(this.#lostCommits);
   }
 
-  commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (this.#closed) throw new StorageError("the store is closed");
-      if (writes.length === 0 && this.#waiting.length === 0) {
-        if (this.#unflushed.length > 0) this.#unflushed.push({ resolve, reject });
-        else if (this.#flushing === undefined) resolve();
-        else this.#flushing.group.push({ resolve, reject });
-        return;
-      }
-      const encoded = encodeWrites(writes, (table) => this.#kinds.has(table));
+  writeProblem(): string | undefined {
+    return this.#failures.problem();
+  }
+
+  commit(writes: readonly Write[], options: CommitOptions = {}): Promise<void> {
+    if (this.#closed) return Promise.reject(new StorageError("the store is closed"));
+    const { promise, ...waiting } = Promise.withResolvers<void>();
+    if (writes.length === 0 && this.#waiting.length === 0) {
+      if (this.#unflushed.length > 0) this.#unflushed.push(waiting);
+      else if (this.#flushing === undefined) waiting.resolve();
+      else this.#flushing.group.push(waiting);
+      return promise;
+    }
+    let encoded: readonly EncodedWrite[];
+    try {
+      encoded = encodeWrites(writes, (table) => this.#kinds.has(table));
       this.#apply(encoded);
-      this.#counters.writes += encoded.length;
-      this.#enqueue({ resolve, reject }, encoded, !options?.mayWait && waitsForDisk(writes));
+    } catch (error) {
+      if (options.skipsBadRows && isPermanent(error)) return this.#bisect(writes, options, error);
+      this.#failures.recordFailure(errorMessage(error));
+      return Promise.reject(error);
+    }
+    this.#failures.recordApplied(writes);
+    this.#counters.writes += encoded.length;
+    this.#enqueue(waiting, encoded, !options.mayWait && waitsForDisk(writes));
+    return promise;
+  }
+
+  /** Commits all rows but the bad ones. It applies them before it returns, to keep their order. */
+  async #bisect(writes: readonly Write[], options: CommitOptions, error: unknown): Promise<void> {
+    if (writes.length <= 1) {
+      const err = errorMessage(error);
+      if (writes.some((write) => this.#failures.recordSkipped(write, err)))
+        this.#log.error("failed to store a row, continuing without it", { err });
+      return;
+    }
+    const middle = writes.length >> 1;
+    const halves = [writes.slice(0, middle), writes.slice(middle)].map((half) => {
+      // A damaged page makes SQLite refuse the rest of its transaction.
+      this.commitNow();
+      return this.commit(half, options);
     });
+    await Promise.all(halves);
   }
 
   /** A scheduled flush keeps its time. Otherwise a series of these calls would postpone it forever. */
@@ -198,13 +217,15 @@ export class SqliteStore implements Store {
   }
 
   async backup(): Promise<Blob> {
-    try {
+    const prepare = (): void => {
       this.#flushNow();
+      this.#marker.hideStamp();
+    };
+    try {
       const { pages, pageBytes } = sizeOf(this.#database);
-      if (pages * pageBytes <= COPIED_AT_ONCE_BYTES) {
-        return new Blob([new Uint8Array(this.#database.serialize())]);
-      }
-      return await this.#copier.copy(() => this.#flushNow());
+      if (pages * pageBytes > COPIED_AT_ONCE_BYTES) return await this.#copier.copy(prepare);
+      prepare();
+      return new Blob([new Uint8Array(this.#database.serialize())]);
     } catch (cause) {
       throw this.#failure("cannot copy the database", cause);
     }
@@ -220,20 +241,14 @@ export class SqliteStore implements Store {
     this.#flushNow();
     this.#closed = true;
     this.#cancelLateFlush?.();
+    this.#cancelCheckpoint?.();
     if (this.#flushing !== undefined) await this.#flushing.ended;
     const copied = this.#copier.stop();
     if (copied !== undefined) await copied;
     for (const statement of this.#statements.values()) statement.finalize();
     this.#statements.clear();
-    try {
-      this.#checkpoint();
-    } catch (error) {
-      // The WAL is durable, and the next start replays it.
-      this.#log.warn("failed to checkpoint the write-ahead log", {
-        path: this.#path,
-        err: errorMessage(error),
-      });
-    }
+    this.#tryCheckpoint();
+    this.#marker.close();
     this.#walFile.close();
     this.#database.close(true);
     this.#copier.close();
@@ -290,9 +305,10 @@ export class SqliteStore implements Store {
     const layout = this.#layouts.get(table);
     if (layout !== undefined) layout.write(key, text);
     else {
-      const { put, remove } = this.#kinds.get(table) as WriteSql;
-      if (text === undefined) this.#run(remove, [key]);
-      else this.#run(put, [key, text]);
+      const { put, remove, isDefinition } = this.#kinds.get(table) as AnyTableCodec & WriteSql;
+      if (isDefinition?.(key)) this.#checkpointSoon();
+      if (text === undefined) this.#run(remove, [escapeKey(key)]);
+      else this.#run(put, [escapeKey(key), text]);
     }
   }
 
@@ -343,8 +359,10 @@ export class SqliteStore implements Store {
     this.#cancelLateFlush?.();
     this.#cancelLateFlush = undefined;
     const start = this.#clock.monoMs();
+    const { position } = this.#marker;
     const ended = this.#walFile.flush().then(
       () => {
+        this.#marker.record(position);
         this.#pause(start, group);
         this.#flushed(group);
       },
@@ -368,6 +386,7 @@ export class SqliteStore implements Store {
       this.#notFlushed(group, cause);
       return;
     }
+    this.#marker.record(this.#marker.position);
     this.#flushed(group);
   }
 
@@ -381,10 +400,12 @@ export class SqliteStore implements Store {
     let isCommitted = false;
     try {
       for (const layout of this.#layouts.values()) layout.flush();
+      this.#marker.beforeCommit();
       this.#run("COMMIT");
       isCommitted = true;
+      this.#copier.afterCommit();
+      this.#marker.afterCommit();
       if (this.#isWalSuspect) this.#checkpoint();
-      else this.#copier.afterCommit();
     } catch (cause) {
       const error = this.#failure("commit failed", cause, isCommitted);
       this.#rollBack();
@@ -403,10 +424,41 @@ export class SqliteStore implements Store {
   #checkpoint(): void {
     this.#copier.beforeCheckpoint();
     this.#database.run("PRAGMA wal_checkpoint(TRUNCATE)");
+    this.#marker.measure();
     this.#isWalSuspect = false;
   }
 
+  #tryCheckpoint(): void {
+    try {
+      this.#checkpoint();
+    } catch (error) {
+      // The WAL is durable, and the next start replays it.
+      this.#log.warn("failed to checkpoint the write-ahead log", {
+        path: this.#path,
+        err: errorMessage(error),
+      });
+    }
+  }
+
+  /** A quiet server's WAL takes weeks to fill, and one damaged byte loses all that follows it. */
+  #checkpointSoon(): void {
+    if (this.#cancelCheckpoint !== undefined) return;
+    const latestMs = this.#clock.monoMs() + 2 * CHECKPOINT_DELAY_MS;
+    const run = (): void => {
+      const isBusy = this.#inTransaction || this.#flushing !== undefined;
+      if (isBusy && this.#clock.monoMs() < latestMs) {
+        this.#cancelCheckpoint = this.#clock.after(CHECKPOINT_POSTPONED_MS, run);
+        return;
+      }
+      this.#cancelCheckpoint = undefined;
+      this.commitNow();
+      this.#tryCheckpoint();
+    };
+    this.#cancelCheckpoint = this.#clock.after(CHECKPOINT_DELAY_MS, run);
+  }
+
   #flushed(group: readonly Waiting[]): void {
+    this.#failures.recordSuccess();
     this.#counters.flushes++;
     this.#counters.commits += group.length;
     for (const waiting of group) waiting.resolve();
@@ -455,6 +507,7 @@ export class SqliteStore implements Store {
   }
 
   #reject(group: readonly Waiting[], error: StorageError): void {
+    this.#failures.recordFailure(error.message);
     this.#log.error("failed to write changes to disk", {
       path: this.#path,
       commits: group.length,
@@ -525,25 +578,8 @@ function waitsForDisk(writes: readonly Write[]): boolean {
   return writes.length === 0 || !writes.every(mayWait);
 }
 
-function rangeQuery(select: string, range: RangeOptions): [string, string[]] {
-  const [sql, parameters] = conditions(select, range);
-  const { limit = -1, offset = 0 } = range;
-  if (limit < 0 && offset === 0) return [`${sql} ORDER BY key`, parameters];
-  const page = " LIMIT CAST(? AS INTEGER) OFFSET CAST(? AS INTEGER)";
-  return [`${sql} ORDER BY key${page}`, [...parameters, String(limit), String(offset)]];
-}
-
-function conditions(select: string, range: RangeOptions): [string, string[]] {
-  const { from, fromInclusive, to } = boundsOf(range);
-  const tests: string[] = [];
-  const parameters: string[] = [];
-  if (from !== undefined) {
-    tests.push(fromInclusive ? "key >= ?" : "key > ?");
-    parameters.push(from);
-  }
-  if (to !== undefined) {
-    tests.push("key < ?");
-    parameters.push(to);
-  }
-  return [tests.length === 0 ? select : `${select} WHERE ${tests.join(" AND ")}`, parameters];
+/** True if the error comes from a row or its page, and not from the state of the disk. */
+function isPermanent(error: unknown): boolean {
+  const code = errorCode(error instanceof StorageError ? error.cause : error);
+  return !code.startsWith("SQLITE_") || /^SQLITE_(CONSTRAINT|CORRUPT|TOOBIG)/.test(code);
 }

@@ -23,6 +23,8 @@ export interface TableCodec<T> {
    * deletions do not wait for a disk flush.
    */
   readonly removalsMayWait?: boolean;
+  /** True for the rows that users write. Those leave the write-ahead log within seconds. */
+  isDefinition?(key: string): boolean;
   /** By default, each key has its own database row. */
   readonly layout?: LayoutName;
 }
@@ -75,17 +77,29 @@ export interface UnreadableRow {
   readonly label?: string | undefined;
 }
 
+export interface CommitOptions {
+  /** The commit resolves once the writes survive a kill, and the disk flush follows later. */
+  readonly mayWait?: boolean;
+  /**
+   * For batches of unrelated rows. A row that no retry can store is left out, so that it does not hold
+   * up the others, and `writeProblem` reports it.
+   */
+  readonly skipsBadRows?: boolean;
+}
+
 export interface Store {
   table<T>(kind: TableCodec<T>): Table<T>;
   /** True if the row, or else any row of the table, was set aside. See `unreadable/`. */
   hasLost?(kind: AnyTableCodec, key?: string): boolean;
-  /** Makes reads pass the packs that cannot be decoded to `onSkipped`, instead of throwing. */
-  skipUnreadablePacks?(onSkipped: (pack: UnreadableRow) => void): void;
   /**
-   * Applies the writes immediately and resolves when they are on disk. Rejects with `StorageError`.
-   * With `mayWait`, it resolves once they survive a kill, and the disk flush follows later.
+   * Passes damaged packs to `onLoss`, instead of making reads throw. If the write-ahead log has lost
+   * commits, it reports that at once.
    */
-  commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void>;
+  onDamage?(onLoss: (lost: UnreadableRow) => void): void;
+  /** Returns an error while commits keep failing, or while a row cannot be stored. */
+  writeProblem?(): string | undefined;
+  /** Applies the writes immediately and resolves when they are on disk. Rejects with `StorageError`. */
+  commit(writes: readonly Write[], options?: CommitOptions): Promise<void>;
   /** Makes all writes so far survive a kill of the process. It does not wait for the disk. */
   commitNow?(): void;
   /**

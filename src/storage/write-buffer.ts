@@ -6,7 +6,6 @@
 import { type Cancel, type Clock, untilBoundary } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { isStorableKey } from "./encode.ts";
 import { SHARED_WRITE_STEP_MS, WRITE_DELAY_MS, WRITE_RETRY_MS } from "./limits.ts";
 import type { AnyTableCodec, RangeOptions, Store, TableCodec, Write } from "./store.ts";
 
@@ -28,7 +27,7 @@ export interface WriteBufferDeps {
 }
 
 export class WriteBuffer {
-  /** The number of commits that failed, and of rows whose key cannot be stored. */
+  /** The number of commits that failed. */
   failures = 0;
   readonly #deps: WriteBufferDeps;
   /** The newest write of each row until it is on disk, by table and key. */
@@ -156,11 +155,6 @@ export class WriteBuffer {
   #queue(write: Write): void {
     const { kind, key } = write;
     if (this.#deps.store === undefined) return;
-    // Such a row would make the whole commit fail.
-    if (!isStorableKey(key)) {
-      this.#report(`${kind.name}: a key is too long, or not well-formed text`);
-      return;
-    }
     const rows = this.#rowsOf(kind.name);
     const earlier = rows.get(key);
     if (earlier !== undefined && !this.#queued.delete(earlier)) this.#failed.delete(earlier);
@@ -174,11 +168,15 @@ export class WriteBuffer {
     const isNewest = (write: Write): boolean =>
       this.#rowsOf(write.kind.name).get(write.key) === write;
     try {
-      await this.#deps.store?.commit(writes, { mayWait: urgency === undefined });
+      await this.#deps.store?.commit(writes, {
+        mayWait: urgency === undefined,
+        skipsBadRows: true,
+      });
     } catch (error) {
       for (const write of writes) if (isNewest(write)) this.#failed.add(write);
       if (urgency === "required") this.#refusal = { error };
-      this.#report(errorMessage(error));
+      this.failures++;
+      this.#deps.log.error("failed to store alert state, retrying", { err: errorMessage(error) });
       this.#timers.retry ??= this.#deps.clock.after(WRITE_RETRY_MS, () => this.#retry());
       throw error;
     }
@@ -197,11 +195,6 @@ export class WriteBuffer {
       },
       () => {},
     );
-  }
-
-  #report(err: string): void {
-    this.failures++;
-    this.#deps.log.error("failed to store alert state, retrying", { err });
   }
 
   #cancel(timer: "shared" | "soon" | "retry"): void {

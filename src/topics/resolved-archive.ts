@@ -17,7 +17,6 @@ import type { Archive, StateSummary } from "#alert/topics/topic-store.ts";
 import type { Clock } from "#lib/clock.ts";
 import { decimal, tuple } from "#lib/decoder.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import { isStorableKey } from "#storage/encode.ts";
 import { jsonCodec, put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
 import { hashOfState, raisedMsOf } from "./topic-checksums.ts";
@@ -84,11 +83,10 @@ export class ResolvedArchive implements Archive {
     return atMs === undefined ? undefined : atMs - this.#epochMs;
   }
 
-  add(topic: string, state: EventState, since: number): boolean {
+  add(topic: string, state: EventState, since: number): void {
     const { id } = state;
     const resolvedAtMs = Math.max(0, Math.round(since + this.#epochMs));
     const key = indexKey(topic, resolvedAtMs, id);
-    if (!isStorableKey(key)) return false;
     const summary = { id, hash: hashOfState(state), raisedMs: raisedMsOf(state) };
     this.#buffer.add(put(resolvedIndex, key, summary), "soon");
     this.#buffer.add(
@@ -99,7 +97,6 @@ export class ResolvedArchive implements Archive {
     caches.recent.delete(id);
     caches.summaries?.set(id, summary);
     caches.listing?.states.set(id, state);
-    return true;
   }
 
   remove(topic: string, id: string): void {

@@ -6,6 +6,7 @@ import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
 import { exceededLimitIssues } from "#health/checks/exceeded-limits.ts";
 import { certificateIssues, tokenIssues } from "#health/checks/expiry.ts";
 import { failingSeriesIssues } from "#health/checks/failing-series.ts";
+import { failingWriteIssues } from "#health/checks/failing-writes.ts";
 import { fileIssues } from "#health/checks/files.ts";
 import { FuturePointCheck } from "#health/checks/future-points.ts";
 import { InputCheck } from "#health/checks/inputs.ts";
@@ -71,6 +72,7 @@ export const PROBLEMS = {
   combiningRules: () => combiningIssues(new Map([["sum", "it combines partitions"]])),
   slackGroups: () => slackGroupIssues([{ rota: "db", group: "oncall", why: "refused" }]),
   unreadableData: () => unreadableDataIssues(["silences/1"], SELF.name),
+  failingWrites: () => failingWriteIssues("disk I/O error", SELF),
   dailySummary: () => [recorded("rule", "unreached:summary")],
   expiringCertificates: () => [
     ...certificateIssues(new Map([["rpc.tls-ca", { fromMs: 0, untilMs: 1 }]]), SELF, 2),

@@ -85,7 +85,7 @@ test("a deletion stays in effect after compaction has dropped it", () => {
   rows.flush();
   expect(Object.fromEntries(open().rows())).toEqual({ kept: "1", changed: "4" });
   expect(database.query("SELECT rows FROM things_changes").values()).toEqual([
-    ['[["kept","changed"],[1,1]]\n14'],
+    ['3305731529 0 "kept"\t1\n841084525 1 "changed"\t4'],
   ]);
 });
 

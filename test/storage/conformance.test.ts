@@ -122,16 +122,9 @@ describe.each(STORES)("$name store", ({ create, restore }) => {
   });
 
   test.each([
-    ["unpaired surrogate", "a\ud800", "a key is not well-formed text"],
-    ["too long", "x".repeat(16 * 1024 + 1), "a key is longer than 16384 bytes"],
-    ["too long in bytes", "é".repeat(8 * 1024 + 1), "a key is longer than 16384 bytes"],
-  ])("refuses a key that is %s", async (_name, key, message) => {
-    const store = create();
-    await expect(store.commit([put(fruits, key, 1)])).rejects.toThrow(message);
-  });
-
-  test.each([
-    ["the longest", "x".repeat(16 * 1024)],
+    ["very long", "é".repeat(100_000)],
+    ["half of an emoji", "a\ud83d"],
+    ["like the escape of half an emoji", "a\uffffd83d"],
     ["empty", ""],
     ["with NUL", "a\0b"],
   ])("takes a key that is %s", async (_name, key) => {

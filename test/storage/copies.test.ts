@@ -83,7 +83,11 @@ test("a copy is as the database was when it began, whatever is written and folde
   expect(copy.table(rows).count()).toBe(COUNT);
   await copy.close();
   expect(lettersIn(store)).toEqual(new Set([`c${LENGTH}`]));
-  expect(readdirSync(folder).filter((name) => name.startsWith("a."))).toEqual(["a.db", "a.db-wal"]);
+  expect(
+    readdirSync(folder)
+      .filter((name) => name.startsWith("a."))
+      .sort(),
+  ).toEqual(["a.db", "a.db-commit", "a.db-wal"]);
 });
 
 test("each of several copies is of its own time, and the log is folded again after them", async () => {

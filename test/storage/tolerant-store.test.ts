@@ -90,7 +90,10 @@ test("a scan yields the newest readable rows, and sets the damaged ones aside", 
     ["a", 7],
     ["c", 2],
   ]);
-  expect(store.unreadable.unaccepted([]).toSorted()).toEqual(["appended/d", "appended_changes/2"]);
+  expect(store.unreadable.unaccepted([]).toSorted()).toEqual([
+    "appended_changes/2",
+    "appended_changes/4",
+  ]);
 });
 
 test.each([

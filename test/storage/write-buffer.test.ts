@@ -47,11 +47,12 @@ test("shared rows wait for the next step, or for the end", async () => {
   expect(stored()).toEqual({ a: 1, b: 2 });
 });
 
-test("a row whose key cannot be stored is counted, and does not affect the others", async () => {
+test("a row with a long or ill-formed key is stored", async () => {
   const { buffer, set, stored } = open();
-  for (const key of ["a", "\ud800", "x".repeat(17 * 1024), "b"]) set(key, 1);
+  const keys = ["a", "\ud800", "x".repeat(17 * 1024)];
+  for (const key of keys) set(key, 1);
   await buffer.settled();
-  expect([buffer.failures, stored()]).toEqual([2, { a: 1, b: 1 }]);
+  expect(Object.keys(stored()).sort()).toEqual(keys.sort());
 });
 
 describe("on a full disk", () => {

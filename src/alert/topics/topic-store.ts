@@ -34,8 +34,7 @@ export interface Archive {
   get(topic: string, id: string): EventState | undefined;
   /** Returns when the recovery was learned. */
   since(topic: string, id: string): number | undefined;
-  /** Returns false if the alert's ID cannot be stored. */
-  add(topic: string, state: EventState, since: number): boolean;
+  add(topic: string, state: EventState, since: number): void;
   remove(topic: string, id: string): void;
   /** Deletes the alerts whose recovery was learned before a time, and yields their IDs in pages. */
   purge(topic: string, before: number): Iterable<readonly string[]>;

@@ -322,7 +322,8 @@ export class TopicTable {
         const state = topic.states.get(id);
         if (state === undefined || (surplus-- <= 0 && since >= end)) break;
         const isKept = topic.escalating.has(id) || isInUse?.(topic.id, id);
-        if (!isKept && (since < end || archive?.add(topic.id, state, since))) {
+        if (!isKept && (since < end || archive !== undefined)) {
+          if (since >= end) archive?.add(topic.id, state, since);
           this.#forget(topic, state);
           removed?.(topic.id, id, since < end ? "purged" : "archived");
         }

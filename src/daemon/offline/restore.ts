@@ -21,6 +21,7 @@ import { silentLog } from "#lib/log.ts";
 import { findCorruption } from "#storage/copy/integrity-check.ts";
 import { isOurDatabase } from "#storage/database-file.ts";
 import { syncDirectory } from "#storage/durable-file.ts";
+import { MARKER_SUFFIX } from "#storage/flush/commit-marker.ts";
 import { TolerantStore } from "#storage/unreadable/tolerant-store.ts";
 import { taskDefinitions } from "#tasks/cluster/tables.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
@@ -42,7 +43,8 @@ export async function restoreBackup(backup: string, database: string): Promise<R
   const directory = dirname(database);
   const building = `${database}.restoring`;
   const clean = (): void => {
-    for (const suffix of ["", "-wal", "-shm"]) rmSync(building + suffix, { force: true });
+    for (const suffix of ["", "-wal", "-shm", MARKER_SUFFIX])
+      rmSync(building + suffix, { force: true });
   };
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });

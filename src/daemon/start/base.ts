@@ -73,6 +73,7 @@ import { upgradeSteps } from "./upgrade-steps.ts";
 
 /** The tables of user definitions. */
 const DEFINITION_KINDS: readonly AnyTableCodec[] = [
+  ...REPLICATION_KINDS,
   apiTokenKind,
   configOverrides,
   deletedTaskKind,
@@ -80,11 +81,18 @@ const DEFINITION_KINDS: readonly AnyTableCodec[] = [
   intentKind,
   loadKind,
   ...RECORDING_KINDS,
+  silences,
   subscriptionTokenKind,
   taskKind,
   templateKind,
   userKind,
 ] as readonly AnyTableCodec[];
+
+/** The shared records that change with every check-in, message or request, and are not definitions. */
+const FREQUENT_RECORD =
+  /^(button-scope|check-in|delivery-failure|mail-progress|recording-group|rejected-alert|session-use|source-receipt)\//;
+
+const isDefinition = (key: string): boolean => !FREQUENT_RECORD.test(key);
 
 export interface ServerNames {
   readonly hostname: string;
@@ -109,7 +117,6 @@ export interface Base {
 /** Every kind of row that the database may hold. */
 export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...ALERT_KINDS,
-  silences,
   nodeSnapshots,
   snapshotSegments,
   checkpointHeads,
@@ -123,7 +130,6 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   probedHosts,
   diskMarks,
   chatMessages,
-  ...REPLICATION_KINDS,
   suspensionTable,
   joinHistoryTable,
   refusalNoticeTable,
@@ -142,7 +148,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   backupSettings,
   ruleHistories,
   unreadableRows,
-  ...DEFINITION_KINDS,
+  ...DEFINITION_KINDS.map((kind) => ({ ...kind, isDefinition })),
 ] as readonly AnyTableCodec[];
 
 export async function openBase(

@@ -8,6 +8,7 @@ import { evictions, idleGroups } from "./evictions.ts";
 import { exceededLimits } from "./exceeded-limits.ts";
 import { expiringCertificates, expiringTokens } from "./expiry.ts";
 import { failingSeries } from "./failing-series.ts";
+import { failingWrites } from "./failing-writes.ts";
 import { files } from "./files.ts";
 import { futurePoints } from "./future-points.ts";
 import { brokenInputs } from "./inputs.ts";
@@ -40,6 +41,7 @@ export const HEALTH_CHECKS = {
   exceededLimits,
   machine,
   unreadableData,
+  failingWrites,
   evictions,
   fullQueues,
   rotas,

@@ -7,17 +7,8 @@
  */
 
 import { COMPACTION_GROWTH, COMPACTION_LENGTH_MIN, COMPACTION_SPEED } from "../limits.ts";
-import {
-  decodePackHead,
-  encodePack,
-  isFull,
-  type Layout,
-  packsOf,
-  packValues,
-  type Row,
-  type RowWrite,
-  type Sql,
-} from "./layout.ts";
+import { type Layout, type Row, readPack, type Sql } from "./layout.ts";
+import { encodePack, inPacks, isFull, type RowWrite } from "./pack.ts";
 
 /** Returns the statement that creates the table of packs. */
 export function appendedTables(kind: string): readonly string[] {
@@ -69,7 +60,8 @@ export class AppendedRows implements Layout {
     if (this.#writes.length === 0) return;
     this.#length ??= this.#number("sum(length(rows))");
     let appended = 0;
-    for (const pack of packsOf(this.#writes)) {
+    for (const writes of inPacks(this.#writes)) {
+      const pack = encodePack(writes);
       this.#sql.run(this.#insert, [pack]);
       appended += pack.length;
     }
@@ -106,9 +98,12 @@ export class AppendedRows implements Layout {
        WHERE id < ? ORDER BY id DESC LIMIT 1`;
     let [pack] = this.#sql.read(before, [String(Number.MAX_SAFE_INTEGER)]);
     for (; pack !== undefined; [pack] = this.#sql.read(before, [pack.key])) {
-      const head = decodePackHead(this.#sql, this.#table, pack);
-      yield packValues(pack.value, head).map((text, at) => [head.keys[at] as string, text]);
+      yield this.#writesIn(pack);
     }
+  }
+
+  #writesIn(pack: Row): readonly RowWrite[] {
+    return readPack(this.#sql, this.#table, pack).filter((write) => write !== undefined);
   }
 
   /**
@@ -122,15 +117,11 @@ export class AppendedRows implements Layout {
     let [position, keptLength] = [0, 0];
     let merged = emptyMerge();
     for (const pack of this.#packs(lastId)) {
-      const head = decodePackHead(this.#sql, this.#table, pack);
       merged.firstId ??= pack.key;
       merged.oldLength += pack.value.length;
-      packValues(pack.value, head).forEach((text, at) => {
-        if (live[position++] === 0) return;
-        merged.keys.push(head.keys[at] as string);
-        merged.texts.push(text);
-      });
-      if (pack.key === String(lastId) || isFull(merged.keys.length, merged.oldLength)) {
+      for (const write of this.#writesIn(pack))
+        if (live[position++] === 1) merged.writes.push(write);
+      if (pack.key === String(lastId) || isFull(merged.writes.length, merged.oldLength)) {
         keptLength += this.#replace(merged, pack.key);
         merged = emptyMerge();
       }
@@ -144,12 +135,11 @@ export class AppendedRows implements Layout {
     const latest = new Map<string, number>();
     let position = 0;
     for (const pack of this.#packs(lastId)) {
-      const { keys, lengths } = decodePackHead(this.#sql, this.#table, pack);
-      keys.forEach((key, at) => {
-        if (lengths[at] === null) latest.delete(key);
-        else latest.set(key, position + at);
-      });
-      position += keys.length;
+      for (const [key, text] of this.#writesIn(pack)) {
+        if (text === undefined) latest.delete(key);
+        else latest.set(key, position);
+        position++;
+      }
       yield pack.value.length;
     }
     const live = new Uint8Array(position);
@@ -158,9 +148,9 @@ export class AppendedRows implements Layout {
   }
 
   /** Replaces consecutive packs with one that has their live rows, and returns its length. */
-  #replace({ firstId, keys, oldLength, texts }: Merge, lastId: string): number {
+  #replace({ firstId, oldLength, writes }: Merge, lastId: string): number {
     const table = this.#table;
-    const pack = keys.length === 0 ? "" : encodePack(keys, texts);
+    const pack = encodePack(writes);
     this.#sql.run(`DELETE FROM "${table}" WHERE id BETWEEN ? AND ?`, [firstId ?? lastId, lastId]);
     if (pack !== "") this.#sql.run(`INSERT INTO "${table}" VALUES (?, ?)`, [lastId, pack]);
     if (this.#length !== undefined) this.#length += pack.length - oldLength;
@@ -189,10 +179,9 @@ export class AppendedRows implements Layout {
 interface Merge {
   firstId: string | undefined;
   oldLength: number;
-  readonly keys: string[];
-  readonly texts: (string | undefined)[];
+  readonly writes: RowWrite[];
 }
 
 function emptyMerge(): Merge {
-  return { firstId: undefined, oldLength: 0, keys: [], texts: [] };
+  return { firstId: undefined, oldLength: 0, writes: [] };
 }

@@ -3,11 +3,9 @@
  * few adjacent pages instead of one page for each key.
  */
 
-import { Count, decoder, listOf, nullable, Text, tuple } from "#lib/decoder.ts";
-import { errorMessage } from "#lib/errors.ts";
+import { HOW_TO_RESTORE } from "../damage.ts";
 import { decodeValue } from "../encode.ts";
 import { boundsOf, compareKeys, sortByKey } from "../key-order.ts";
-import { PACK_LENGTH_MAX, PACK_ROWS_MAX } from "../limits.ts";
 import {
   type RangeOptions,
   StorageError,
@@ -15,6 +13,7 @@ import {
   type TableCodec,
   type UnreadableRow,
 } from "../store.ts";
+import { type DecodedPack, decodePack } from "./pack.ts";
 
 export type Row = { readonly key: string; readonly value: string };
 
@@ -22,7 +21,7 @@ export type Row = { readonly key: string; readonly value: string };
 export interface Sql {
   run(sql: string, parameters: string[]): void;
   read(sql: string, parameters: string[]): readonly Row[];
-  /** If set, a pack that cannot be decoded counts as empty. */
+  /** If set, the damaged part of a pack is left out. */
   onUnreadable?: (pack: UnreadableRow) => void;
 }
 
@@ -44,75 +43,19 @@ export interface Layout {
   rows(): Iterable<readonly [key: string, text: string]>;
 }
 
-/** The first line of a pack. Lengths are in UTF-16 units, and null marks a deletion. */
-export interface PackHead {
-  readonly keys: readonly string[];
-  readonly lengths: readonly (number | null)[];
+/** Returns the writes of a pack by position, with a gap for each damaged one. Throws `StorageError`. */
+export function readPack(sql: Sql, table: string, row: Row): DecodedPack["writes"] {
+  const { writes, damagedLines } = decodePack(row.value);
+  if (damagedLines > 0)
+    reportDamage(sql, table, row, `the checksum of ${damagedLines} of its lines is wrong`);
+  return writes;
 }
 
-const readHead = decoder(tuple({ keys: listOf(Text), lengths: listOf(nullable(Count)) }));
-
-/** A pack is a JSON line `[keys, lengths]`, followed by the concatenated values. */
-export function encodePack(
-  keys: readonly string[],
-  texts: readonly (string | undefined)[],
-): string {
-  const lengths = texts.map((text) => text?.length ?? null);
-  return [JSON.stringify([keys, lengths]), "\n", ...texts].join("");
-}
-
-export function isFull(rows: number, length: number): boolean {
-  return rows >= PACK_ROWS_MAX || length >= PACK_LENGTH_MAX;
-}
-
-/** A write whose text is `undefined` is a deletion. */
-export type RowWrite = readonly [key: string, text: string | undefined];
-
-/** Encodes the writes in order, as packs of limited size. */
-export function* packsOf(writes: Iterable<RowWrite>): Generator<string> {
-  let [keys, texts, length]: [string[], (string | undefined)[], number] = [[], [], 0];
-  for (const [key, text] of writes) {
-    keys.push(key);
-    texts.push(text);
-    length += text?.length ?? 0;
-    if (!isFull(keys.length, length)) continue;
-    yield encodePack(keys, texts);
-    [keys, texts, length] = [[], [], 0];
-  }
-  if (keys.length > 0) yield encodePack(keys, texts);
-}
-
-/** Takes a pack, or only its first line with the line feed. Throws `StorageError`. */
-export function decodePackHead(sql: Sql, table: string, { key, value }: Row): PackHead {
-  const line = value.slice(0, value.indexOf("\n"));
-  return decodePackPart(sql, table, { key, value: line }, readHead) ?? { keys: [], lengths: [] };
-}
-
-/** Decodes JSON that describes the pack with the ID `key`. Throws `StorageError`. */
-export function decodePackPart<T>(
-  sql: Sql,
-  table: string,
-  { key, value }: Row,
-  read: (json: unknown) => T,
-): T | undefined {
-  try {
-    return decodeValue({ name: table, decode: (text) => read(JSON.parse(text)) }, key, value);
-  } catch (error) {
-    if (sql.onUnreadable === undefined || !(error instanceof StorageError)) throw error;
-    const [row] = sql.read(`SELECT * FROM "${table}" WHERE id = ?`, [key]);
-    sql.onUnreadable({ table, key, text: JSON.stringify(row), error: errorMessage(error.cause) });
-    return undefined;
-  }
-}
-
-/** Returns the values of a pack, in the order of its keys. */
-export function packValues(pack: string, { lengths }: PackHead): (string | undefined)[] {
-  let end = pack.indexOf("\n") + 1;
-  return lengths.map((length) => {
-    if (length === null) return undefined;
-    end += length;
-    return pack.slice(end - length, end);
-  });
+/** Throws `StorageError`, unless damage is tolerated. */
+export function reportDamage(sql: Sql, table: string, { key, value }: Row, error: string): void {
+  if (sql.onUnreadable === undefined)
+    throw new StorageError(`cannot decode ${table}/${key}: ${error}. ${HOW_TO_RESTORE}`);
+  sql.onUnreadable({ table, key, text: value, error });
 }
 
 /** Packs have no key order, so a range query reads all rows and filters them in memory. */

@@ -8,15 +8,10 @@
  */
 
 import { Count, decoder, listOf } from "#lib/decoder.ts";
-import { DEAD_LENGTH_MAX, PACK_LENGTH_MAX, PACK_ROWS_MAX, REPACK_LENGTH_MAX } from "../limits.ts";
-import {
-  decodePackHead,
-  decodePackPart,
-  encodePack,
-  type Layout,
-  packValues,
-  type Sql,
-} from "./layout.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { DEAD_LENGTH_MAX, REPACK_LENGTH_MAX } from "../limits.ts";
+import { type Layout, type Row, readPack, reportDamage, type Sql } from "./layout.ts";
+import { type DecodedPack, encodePack, inPacks, type RowWrite } from "./pack.ts";
 
 const decodeIndexes = decoder(listOf(Count));
 
@@ -154,42 +149,27 @@ export class PackedRows implements Layout {
   }
 
   #pack(rows: ReadonlyMap<string, string>): void {
-    let keys: string[] = [];
-    let texts: string[] = [];
-    let length = 0;
-    rows.forEach((text, key) => {
-      const isFull = keys.length >= PACK_ROWS_MAX || length + text.length > PACK_LENGTH_MAX;
-      if (isFull && keys.length > 0) {
-        this.#store(keys, texts);
-        [keys, texts, length] = [[], [], 0];
-      }
-      keys.push(key);
-      texts.push(text);
-      length += text.length;
-    });
-    this.#store(keys, texts);
+    for (const writes of inPacks(rows)) this.#store(writes);
   }
 
-  #store(keys: readonly string[], texts: readonly string[]): void {
-    const lengths = texts.map((text) => text.length);
+  #store(writes: readonly RowWrite[]): void {
     const id = this.#nextId++;
     this.#sql.run(`INSERT INTO "${this.#kind}_packs" (id, rows) VALUES (?, ?)`, [
       String(id),
-      encodePack(keys, texts),
+      encodePack(writes),
     ]);
-    for (const key of keys) this.#remove(key);
-    this.#steps.push({ kind: "packed", pack: this.#add(id, keys, lengths, []) });
+    for (const [key] of writes) this.#remove(key);
+    this.#steps.push({ kind: "packed", pack: this.#add(id, writes, []) });
   }
 
-  #add(
-    id: number,
-    keys: readonly string[],
-    lengths: readonly number[],
-    locations: readonly number[],
-  ): Pack {
+  #add(id: number, writes: DecodedPack["writes"], deleted: readonly number[]): Pack {
+    const keys = writes.map((write) => write?.[0] ?? "");
+    const lengths = writes.map((write) => write?.[1]?.length ?? 0);
     const length = lengths.reduce((sum, one) => sum + one, 0);
-    const gone = new Set(locations);
-    const pack: Pack = { id, keys, lengths, length, gone, live: 0, noted: locations.length > 0 };
+    // Damaged rows count as deleted. Those at the end of the pack are not in `writes`.
+    const gone = new Set(deleted.filter((at) => at < writes.length));
+    for (const at of writes.keys()) if (writes[at] === undefined) gone.add(at);
+    const pack: Pack = { id, keys, lengths, length, gone, live: 0, noted: deleted.length > 0 };
     keys.forEach((key, at) => {
       if (gone.has(at)) return;
       this.#locations.set(key, { pack, at });
@@ -239,13 +219,28 @@ export class PackedRows implements Layout {
 
   /** Reads the live rows of a pack. */
   #rowsOf(pack: Pack): ReadonlyMap<string, string> {
-    const find = `SELECT '' AS key, rows AS value FROM "${this.#kind}_packs" WHERE id = ?`;
-    const text = this.#sql.read(find, [String(pack.id)])[0]?.value ?? "";
     const rows = new Map<string, string>();
-    packValues(text, pack).forEach((value = "", at) => {
-      if (!pack.gone.has(at)) rows.set(pack.keys[at] as string, value);
+    if (pack.gone.size === pack.keys.length) return rows;
+    this.#read(pack.id).forEach((write, at) => {
+      if (write !== undefined && !pack.gone.has(at)) rows.set(write[0], write[1] ?? "");
     });
     return rows;
+  }
+
+  #read(id: number): DecodedPack["writes"] {
+    const table = `${this.#kind}_packs`;
+    const find = `SELECT CAST(id AS TEXT) AS key, rows AS value FROM "${table}" WHERE id = ?`;
+    const [row] = this.#sql.read(find, [String(id)]);
+    return row === undefined ? [] : readPack(this.#sql, table, row);
+  }
+
+  #deletedIn(row: Row): readonly number[] {
+    try {
+      return decodeIndexes(JSON.parse(row.value));
+    } catch (error) {
+      reportDamage(this.#sql, `${this.#kind}_gone`, row, errorMessage(error));
+      return [];
+    }
   }
 
   #load(): void {
@@ -258,15 +253,13 @@ export class PackedRows implements Layout {
     const gone = new Map(
       this.#sql
         .read(`SELECT CAST(id AS TEXT) AS key, places AS value FROM "${name}_gone"`, [])
-        .map((row) => [row.key, decodePackPart(this.#sql, `${name}_gone`, row, decodeIndexes)]),
+        .map((row) => [row.key, this.#deletedIn(row)]),
     );
-    const heads = `SELECT CAST(id AS TEXT) AS key, substr(rows, 1, instr(rows, char(10))) AS value
-       FROM "${name}_packs" ORDER BY id`;
-    for (const { key, value } of this.#sql.read(heads, [])) {
-      const { keys, lengths } = decodePackHead(this.#sql, `${name}_packs`, { key, value });
-      const pack = this.#add(Number(key), keys, lengths.map(Number), gone.get(key) ?? []);
-      // The next flush deletes a pack that cannot be decoded.
-      if (keys.length === 0) this.#dirty.add(pack);
+    const ids = `SELECT CAST(id AS TEXT) AS key, '' AS value FROM "${name}_packs" ORDER BY id`;
+    for (const { key } of this.#sql.read(ids, [])) {
+      const pack = this.#add(Number(key), this.#read(Number(key)), gone.get(key) ?? []);
+      // The next flush deletes a pack whose remaining rows are all damaged.
+      if (pack.gone.size === pack.keys.length) this.#dirty.add(pack);
       pack.noted ||= gone.has(key);
       this.#nextId = Number(key) + 1;
     }

@@ -11,6 +11,7 @@ import type { Log } from "#lib/log.ts";
 import { LAYOUTS } from "../layouts/registry.ts";
 import {
   type AnyTableCodec,
+  type CommitOptions,
   type RangeOptions,
   remove,
   type Store,
@@ -30,7 +31,11 @@ export class TolerantStore implements Store {
   constructor(store: Store, clock: Clock, log: Log) {
     this.#store = store;
     this.unreadable = new UnreadableRows(store, clock, log);
-    store.skipUnreadablePacks?.((pack) => this.#found.push([pack, []]));
+    store.onDamage?.((lost) => {
+      // A compaction finds damage outside of any read.
+      if (this.#found.push([lost, []]) === 1) queueMicrotask(() => this.#setAside());
+    });
+    this.#setAside();
   }
 
   table<T>(kind: TableCodec<T>): Table<T> {
@@ -53,8 +58,12 @@ export class TolerantStore implements Store {
     return this.unreadable.hasLost(name, key);
   }
 
-  commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void> {
+  commit(writes: readonly Write[], options?: CommitOptions): Promise<void> {
     return this.#store.commit(writes, options);
+  }
+
+  writeProblem(): string | undefined {
+    return this.#store.writeProblem?.();
   }
 
   commitNow(): void {
@@ -84,6 +93,10 @@ export class TolerantStore implements Store {
       const value = this.#decode(kind, key, text);
       if (value !== undefined) yield [key, value] as [string, T];
     }
+    this.#setAside();
+  }
+
+  #setAside(): void {
     for (const [row, removal] of this.#found.splice(0)) this.unreadable.setAside(row, removal);
   }
 

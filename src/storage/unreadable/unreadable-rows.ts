@@ -4,7 +4,6 @@ import { type Static, Type } from "@sinclair/typebox";
 import type { Clock } from "#lib/clock.ts";
 import { Flag, Text } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";
-import { KEY_BYTES_MAX } from "../limits.ts";
 import { jsonCodec, put, type Store, type UnreadableRow, type Write } from "../store.ts";
 
 const Copy = Type.Object({
@@ -23,6 +22,8 @@ type Copy = Static<typeof Copy>;
 export const unreadableRows = jsonCodec("unreadable_rows", Copy);
 
 const NAME_LENGTH_MAX = 200;
+/** A longer key is replaced with its hash in the key of the copy. */
+const KEY_LENGTH_MAX = 4096;
 
 export class UnreadableRows {
   readonly #store: Store;
@@ -105,7 +106,6 @@ export class UnreadableRows {
   }
 }
 
-/** The row's own key may already have the maximum length. */
 function keyOf({ key, table }: Pick<UnreadableRow, "key" | "table">): string {
-  return `${table}/${key.length > KEY_BYTES_MAX / 4 ? Bun.hash(key) : key}`.toWellFormed();
+  return `${table}/${key.length > KEY_LENGTH_MAX ? Bun.hash(key) : key}`.toWellFormed();
 }

@@ -1,14 +1,8 @@
 /** The rows of a database as text, for the steps of a migration. A missing table counts as empty. */
 
 import type { Database } from "bun:sqlite";
-import {
-  decodePackHead,
-  encodePack,
-  packsOf,
-  packValues,
-  type Row,
-  type Sql,
-} from "../layouts/layout.ts";
+import type { Row, Sql } from "../layouts/layout.ts";
+import { decodePack, encodePack, inPacks } from "../layouts/pack.ts";
 import { LAYOUTS, tablesOf } from "../layouts/registry.ts";
 import type { AnyTableCodec } from "../store.ts";
 
@@ -49,14 +43,22 @@ export class StoredRows {
       }
       return;
     }
+    this.updatePacks({ name, layout }, (pack) => {
+      const { writes, damagedLines } = decodePack(pack);
+      if (damagedLines > 0) return pack;
+      const intact = writes.filter((write) => write !== undefined);
+      return encodePack(intact.map(([key, text]) => [key, text && convert(text, key)]));
+    });
+  }
+
+  /** Replaces the text of each pack of a table with a layout. */
+  updatePacks({ name, layout }: StoredTable, convert: (pack: string) => string): void {
+    if (layout === undefined) return;
     const packs = LAYOUTS[layout].packs(name);
     for (const [id, pack] of this.#scan(packs, "id", "rows")) {
-      const head = decodePackHead(this.#sql, packs, { key: id, value: pack });
-      const texts = packValues(pack, head);
-      const converted = texts.map((text, at) => text && convert(text, head.keys[at] as string));
-      if (converted.every((text, at) => text === texts[at])) continue;
-      const update = `UPDATE "${packs}" SET rows = ? WHERE id = ?`;
-      this.#sql.run(update, [encodePack(head.keys, converted), id]);
+      const converted = convert(pack);
+      if (converted !== pack)
+        this.#sql.run(`UPDATE "${packs}" SET rows = ? WHERE id = ?`, [converted, id]);
     }
   }
 
@@ -69,7 +71,7 @@ export class StoredRows {
       return;
     }
     const insert = `INSERT INTO "${LAYOUTS[layout].packs(name)}" (rows) VALUES (?)`;
-    for (const pack of packsOf(rows)) this.#sql.run(insert, [pack]);
+    for (const writes of inPacks(rows)) this.#sql.run(insert, [encodePack(writes)]);
   }
 
   #exists(table: string): boolean {

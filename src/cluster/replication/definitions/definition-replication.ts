@@ -342,7 +342,8 @@ export class DefinitionReplication<V> {
       return known === undefined ? remove(definitions, key) : put(definitions, key, known);
     });
     try {
-      await this.#base.store.commit(hasState ? [...writes, this.#stateWrite()] : writes);
+      if (hasState) writes.push(this.#stateWrite());
+      await this.#base.store.commit(writes, { skipsBadRows: true });
     } catch (error) {
       for (const key of keys) this.#unwritten.add(key);
       this.#isStateUnwritten ||= hasState;

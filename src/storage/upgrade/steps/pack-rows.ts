@@ -3,7 +3,7 @@
 import type { UpgradeStep } from "../step.ts";
 import type { StoredTable } from "../stored-rows.ts";
 
-const TABLES: readonly StoredTable[] = [
+export const PACKED_TABLES: readonly StoredTable[] = [
   { name: "pending_alerts", layout: "packed" },
   { name: "notification_log", layout: "appended" },
   { name: "topic_events", layout: "appended" },
@@ -12,7 +12,7 @@ const TABLES: readonly StoredTable[] = [
 export const packRows: UpgradeStep = {
   version: 4,
   run(rows) {
-    for (const table of TABLES) {
+    for (const table of PACKED_TABLES) {
       const { name } = table;
       rows.insert(table, rows.entries({ name }));
       rows.database.run(`DROP TABLE IF EXISTS "${name}"`);
