@@ -16,7 +16,7 @@ import { Step } from "./steps.ts";
 const Steps = Type.Unsafe<readonly Step[]>(Type.Array(Step));
 
 /** Who requested a change and how, for the audit log and the history. */
-const Origin = Type.Object({
+export const Origin = Type.Object({
   user: Type.String(),
   address: Type.String(),
   via: Type.Optional(oneOf(["ui", "api", "apply", "load"])),

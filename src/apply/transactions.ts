@@ -210,7 +210,9 @@ export class Transactions {
     const cause = await executeSteps(steps, deps, options).then(describe, errorMessage);
     if (cause === "") {
       // While the intent exists, so that a kill cannot lose the entries.
-      await deps.changeLog.record(origin, await savedEdits(intent.steps, this.services), id);
+      await deps.changeLog.record(origin, await savedEdits(intent.steps, this.services), {
+        request: id,
+      });
       return { isRollback: false, failures: [] };
     }
     deps.log.warn("rolling back an apply", { err: cause });

@@ -2,7 +2,13 @@
 
 import type { DefinitionFeature } from "#apply/feature.ts";
 import type { ChangeLogDeps } from "#apply/history/change-log.ts";
-import type { ChangeKind, Target, Version } from "#apply/history/entry.ts";
+import {
+  type ChangeKind,
+  type Edit,
+  shortHash,
+  type Target,
+  type Version,
+} from "#apply/history/entry.ts";
 import { currentVersions } from "#apply/history/saved-edits.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
 import { isAllowed, type Principal } from "#auth/permissions.ts";
@@ -34,6 +40,8 @@ interface KindHistory {
   readonly access: "read" | "config_api" | "admin";
   read(key: string, services: ChangeServices): Version | Promise<Version>;
   name?(key: string): string;
+  /** For the kinds whose ID the server can choose: the keys that were created since a time. */
+  createdSince?(ms: number, services: ChangeServices): readonly string[];
   /** Absent for a kind that is listed without content. */
   readonly content?: {
     /** `template` is the script of a task's template. */
@@ -77,9 +85,20 @@ const routeSecrets = (): typeof import("#routes/editor/stored-secrets.ts") =>
 const versionOf = (body: JsonRecord | undefined, isShared = true): Version =>
   body === undefined ? null : { body, isShared };
 
+const ALL = { pattern: "", offset: 0, limit: -1 };
+
+const idsSince = (ms: number, all: readonly Record<"id" | "created", string>[]): string[] =>
+  all.filter(({ created }) => Date.parse(created) >= ms).map(({ id }) => id);
+
 export const KIND_HISTORY: Readonly<Record<Exclude<Kind, "silence"> | ChangeKind, KindHistory>> = {
-  task: ofFiles("task"),
-  template: ofFiles("template"),
+  task: {
+    ...ofFiles("task"),
+    createdSince: (ms, { transactions }) => idsSince(ms, transactions.services.tasks.list(ALL)),
+  },
+  template: {
+    ...ofFiles("template"),
+    createdSince: (ms, { transactions }) => idsSince(ms, transactions.services.templates.list(ALL)),
+  },
   handler: { ...ofFiles("handler"), name: (key) => handlerOfKey(key).join("/") },
   alertmanager: {
     ...ofFiles("alertmanager", (body) => routeSecrets().maskRoutes(body)),
@@ -113,9 +132,11 @@ export const KIND_HISTORY: Readonly<Record<Exclude<Kind, "silence"> | ChangeKind
     access: "admin",
     read(key, { users }) {
       const user = users?.get(key);
-      return versionOf(
-        user && { type: user.isAdmin ? "admin" : "normal", permissions: user.permissions },
-      );
+      if (user === undefined) return null;
+      // The salt makes each new password another version.
+      const login = shortHash(users?.passwordHashOf(key) ?? "");
+      const type = user.isAdmin ? "admin" : "normal";
+      return versionOf({ type, permissions: user.permissions, login });
     },
   },
   token: {
@@ -124,6 +145,8 @@ export const KIND_HISTORY: Readonly<Record<Exclude<Kind, "silence"> | ChangeKind
       const token = users?.tokens.list().find(({ value }) => value.id === key);
       return versionOf(token && { name: token.value.name });
     },
+    createdSince: (ms, { users }) =>
+      (users?.tokens.list() ?? []).flatMap(({ value }) => (value.createdMs >= ms ? value.id : [])),
   },
 };
 
@@ -132,6 +155,11 @@ export const mayList = (user: Principal, { kind }: Pick<Target, "kind">): boolea
   Object.hasOwn(KIND_HISTORY, kind) && isAllowed(user, KIND_HISTORY[kind].access);
 
 export const nameOf = ({ kind, key }: Target): string => KIND_HISTORY[kind].name?.(key) ?? key;
+
+export function editOf(target: Target, before: Version, after: Version): Edit {
+  const name = target.kind === "token" ? String((after ?? before)?.body["name"]) : nameOf(target);
+  return { ...target, name, before, after };
+}
 
 export function sealer({
   templates,

@@ -137,9 +137,14 @@ async function checked(
   const { transactions } = services;
   if (entry.kind === "override") {
     const save = async (origin: Origin): Promise<void> => {
+      const { changeLog } = transactions.services;
+      using _ = changeLog.expected.add({
+        origin,
+        edits: [{ kind: "override", key: entry.key, before }],
+      });
       await saveOverride(before?.body, after?.body, services);
       const saved = await KIND_HISTORY.override.read(entry.key, services);
-      await transactions.services.changeLog.record(origin, [{ ...entry, before, after: saved }]);
+      await changeLog.record(origin, [{ ...entry, before, after: saved }]);
     };
     return { effects: [], warnings: [], save };
   }

@@ -52,6 +52,7 @@ export async function changeWorld() {
     (await must(`GET /changes?${query}`, undefined, { user })).changes;
   return {
     services,
+    users: member.users,
     call,
     must,
     list,

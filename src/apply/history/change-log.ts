@@ -15,7 +15,7 @@ import type { Runtime } from "#lib/runtime.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import type { UnreadableRow } from "#storage/store.ts";
+import type { Store, UnreadableRow } from "#storage/store.ts";
 import type { Origin } from "../intents.ts";
 import { CHANGE_PACKS_MAX, CHANGES_KEPT_MS, CHANGES_LENGTH_MAX } from "../limits.ts";
 import {
@@ -34,9 +34,11 @@ import {
   type Version,
   verbOf,
 } from "./entry.ts";
+import { ExpectedChanges } from "./expected-changes.ts";
 import { factsOfEdit } from "./undone-edits.ts";
 
 export interface ChangeLogDeps extends Pick<Runtime, "clock" | "log"> {
+  readonly store: Store;
   readonly table: SharedTable<Pack>;
   readonly membership: { view(): ClusterView };
   /** Returns `undefined` for a kind that is listed without content. `all` is the whole request. */
@@ -48,6 +50,13 @@ const OPEN_PACK = { length: 8192, ms: HOUR_MS };
 const PACK_ENTRIES = 250;
 const HISTORY = "history";
 
+interface Recording {
+  /** Identifies a request that may be repeated after an interruption. */
+  readonly request?: string;
+  /** The time of the change, if that is not now. */
+  readonly atMs?: number;
+}
+
 interface Index {
   /** Oldest first, as are the lists below. */
   readonly all: Entry[];
@@ -57,6 +66,7 @@ interface Index {
 export class ChangeLog {
   /** By `idOf`. Keeps other writes out between the check of a precondition and its write. */
   readonly lock = new KeyedLock();
+  readonly expected: ExpectedChanges;
   readonly #deps: ChangeLogDeps;
   readonly #decoded = new WeakMap<Pack, readonly Entry[]>();
   /** Without a limit, because the changes that wait to be recorded are already saved. */
@@ -70,6 +80,7 @@ export class ChangeLog {
 
   constructor(deps: ChangeLogDeps) {
     this.#deps = deps;
+    this.expected = new ExpectedChanges(deps.store, deps.clock);
     deps.table.onChange((changes) => {
       for (const { before, now } of changes) {
         const known = this.#index ? this.#entriesIn(before) : [];
@@ -126,9 +137,9 @@ export class ChangeLog {
    * Adds an entry for each edit that has changed something, unless an interrupted `request` has done so. Never
    * rejects, because the definitions are already saved.
    */
-  record(origin: Origin, edits: readonly Edit[], request?: string): Promise<void> {
+  record(origin: Origin, edits: readonly Edit[], recording: Recording = {}): Promise<void> {
     return this.#writing
-      .run([HISTORY], () => this.#record(origin, edits, request))
+      .run([HISTORY], () => this.#record(origin, edits, recording))
       .catch((error: unknown) =>
         this.#deps.log.warn("failed to record a change", { err: errorMessage(error) }),
       );
@@ -159,9 +170,10 @@ export class ChangeLog {
     });
   }
 
-  async #record(origin: Origin, edits: readonly Edit[], request?: string): Promise<void> {
+  async #record(origin: Origin, edits: readonly Edit[], recording: Recording): Promise<void> {
     const { clock, membership, seal, table } = this.#deps;
-    const [{ localId }, atMs] = [membership.view(), clock.now().ms];
+    const { localId } = membership.view();
+    const { request, atMs = clock.now().ms } = recording;
     let seq = Math.max(atMs, (this.all().at(-1)?.seq ?? 0) + 1);
     const batch = shortHash(request ?? `${localId} ${seq}`, 8);
     const stored: Stored[] = [];

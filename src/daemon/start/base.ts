@@ -8,6 +8,7 @@ import { checkpointHeads, checkpointPieces } from "#agreement/checkpoints/stored
 import { heldEvents } from "#agreement/held-journal.ts";
 import { lostPartitions } from "#agreement/senders/lost-partitions.ts";
 import { ALERT_KINDS } from "#alert/tables/registry.ts";
+import { expectedChanges } from "#apply/history/expected-changes.ts";
 import { intentKind } from "#apply/intents.ts";
 import { loadKind } from "#apply/load/load-table.ts";
 import { apiTokenKind, userKind } from "#auth/records.ts";
@@ -148,6 +149,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   backupSettings,
   ruleHistories,
   unreadableRows,
+  expectedChanges,
   ...DEFINITION_KINDS.map((kind) => ({ ...kind, isDefinition })),
 ] as readonly AnyTableCodec[];
 

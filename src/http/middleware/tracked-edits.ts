@@ -8,7 +8,7 @@ import {
   type Version,
   verbOf,
 } from "#apply/history/entry.ts";
-import { KIND_HISTORY, nameOf } from "#changes/kinds.ts";
+import { editOf, KIND_HISTORY } from "#changes/kinds.ts";
 import { tagOf } from "#changes/views.ts";
 import { declaredSections } from "#config/load.ts";
 import { idOf } from "#definitions/definition.ts";
@@ -34,7 +34,7 @@ export function keysOf(
 ): readonly string[] {
   const { params, rest, search, user } = call;
   const { id, name, add, remove } = Object(call.body);
-  const ids = [...new Set([params["id"], id].filter(Boolean))];
+  const ids = [...new Set([params["id"], id, patchedId(call.body)].filter(Boolean))];
   if (kind === "handler") return ids.map((one) => JSON.stringify([params["topic"], one]));
   if (kind === "alertmanager") return [routesKeyOf(undefined)];
   if (kind === "user")
@@ -46,6 +46,12 @@ export function keysOf(
   const added = add?.[declaredSections().find((one) => one.name === section)?.list?.key ?? ""];
   const listed = [...new Set([added ?? [], remove ?? []].flat())];
   return (listed.length > 0 ? listed : [element.join("/")]).map((one) => `${section}/${one}`);
+}
+
+/** The ID that a JSON patch sets. */
+function patchedId(body: unknown): string | undefined {
+  const { value } = Object(Array.isArray(body) && body.findLast((one) => one?.path === "/id"));
+  return typeof value === "string" ? value : undefined;
 }
 
 /** Runs a read, and adds the tag of the version that it has shown. */
@@ -87,26 +93,24 @@ export function editTracked(
         checkPreconditions(call, tagOf(call.user, { kind, key }, current, services));
       let edits: readonly Edit[] = [];
       let reply: unknown;
-      let isDone = false;
+      const origin = originOf(call);
+      using _ = changeLog.expected.add({
+        origin,
+        edits: keys.map((key, at) => ({ kind, key, before: replaced[at] ?? null })),
+        ...(keys.length === 0 && { creates: kind }),
+      });
       try {
         reply = await edit();
-        isDone = true;
         // The server chooses the ID of a token, or of a task that has none, and a patch can rename.
         if (keys.length === 0 || Array.isArray(call.body)) {
           const { id } = Object(reply instanceof Response ? await reply.clone().json() : reply);
           keys.push(...keysOf(kind, { ...call, body: { id } }, services).slice(keys.length));
         }
       } finally {
-        edits = (await readAll()).map((saved, at) => {
-          const [before = null, key = ""] = [replaced[at], keys[at]];
-          const name =
-            kind === "token" ? String((saved ?? before)?.body["name"]) : nameOf({ kind, key });
-          // The versions of a user have no password.
-          const isNewPassword = isDone && kind === "user" && before && Object(call.body).password;
-          const after = saved && isNewPassword ? { ...saved, body: {} } : saved;
-          return { kind, key, name, before, after };
-        });
-        await changeLog.record(originOf(call), edits);
+        edits = (await readAll()).map((saved, at) =>
+          editOf({ kind, key: keys[at] ?? "" }, replaced[at] ?? null, saved),
+        );
+        await changeLog.record(origin, edits);
       }
       const verbs = edits.flatMap((one) => verbOf(one) ?? []);
       return { reply, verb: verbs.join() === "delete,create" ? "rename" : (verbs[0] ?? "none") };

@@ -220,6 +220,10 @@ test("a log without its database stops the start and stays", async () => {
   const directory = join(scratch, "log-alone");
   const lone = await startLone({ directory });
   mustRun("kapacitor", "-url", lone.url, "silence", "add", "-for", "1h", "id=x");
+  const logSize = () => statSync(join(directory, "kapacitor.db-wal")).size;
+  await until("the silence has left the log", () => logSize() === 0);
+  await fetch(`${lone.url}/kapacitor/v1/alerts/webhook`, { method: "POST", body: '{"name":"x"}' });
+  await until("the alert is in the log", () => logSize() > 0);
   await lone.close();
   rmSync(join(directory, "kapacitor.db"));
   const refused = await refusedLone({ directory });
@@ -227,5 +231,5 @@ test("a log without its database stops the start and stays", async () => {
     code: 1,
     stderr: expect.stringContaining("holds what was stored last"),
   });
-  expect(statSync(join(directory, "kapacitor.db-wal")).size).toBeGreaterThan(0);
+  expect(logSize()).toBeGreaterThan(0);
 });
