@@ -164,6 +164,10 @@ export const LocalDefinitions = named("LocalDefinitions", {
 });
 export type LocalDefinitions = Static<typeof LocalDefinitions>;
 
+const REMOVAL = query({
+  force: flag("Removes the member even if no other member would run one of its tasks."),
+});
+
 export const endpoints = {
   "GET /cluster": {
     id: "getCluster",
@@ -187,14 +191,20 @@ export const endpoints = {
     }),
     errors: [400, 500],
   },
+  "GET /cluster/members/:id/removal": {
+    id: "checkMemberRemoval",
+    access: "api",
+    summary: "Responds as the removal of this member would, but changes nothing.",
+    query: REMOVAL,
+    errors: [404],
+    statuses: { 409: "The member runs the last copy of a task." },
+  },
   "DELETE /cluster/members/:id": {
     id: "removeMember",
     access: "api",
     summary: "Removes a member from the cluster, whether or not it is running.",
     pattern: "/cluster/members/*",
-    query: query({
-      force: flag("Removes the member even if no other member would run one of its tasks."),
-    }),
+    query: REMOVAL,
     errors: [400, 500],
     statuses: { 409: "The member runs the last copy of a task." },
   },

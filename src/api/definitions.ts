@@ -75,6 +75,12 @@ export const DesiredState = named("DesiredState", {
     ),
   ),
   author: optional(string("The default author of silences.")),
+  exported: optional(
+    map(
+      string(),
+      "The `server` checksums from the directory's `.kapacitor-export`. A file that was exported after an edit in the web UI can change what that edit has added.",
+    ),
+  ),
   "confirmed-deletions": optional(
     list(
       string(),

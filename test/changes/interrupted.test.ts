@@ -26,8 +26,13 @@ const CASES = [
 
 async function prepared() {
   const world = await changeWorld();
+  world.usersClock.now = () => world.services.clock.now();
   await world.must("POST /tasks", { id: "a", script: script(1) });
-  await world.must(`POST ${HANDLERS}`, { id: "h", kind: "publish", options: { topics: ["u"] } });
+  await world.must(`POST ${HANDLERS}`, {
+    id: "h",
+    kind: "post",
+    options: { url: "http://a.test/" },
+  });
   const known = (await world.list("", "admin")).length;
   const { changeLog } = world.services.transactions.services;
   return {

@@ -53,6 +53,7 @@ export async function changeWorld() {
   return {
     services,
     users: member.users,
+    usersClock: member.fakes.clock,
     call,
     must,
     list,

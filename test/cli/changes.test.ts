@@ -33,6 +33,19 @@ test("a change is listed with its comment, shown as a difference, and undone", a
   expect((await world.run("diff DIR/git")).err).toContain("this undoes edits of handler t/x");
 });
 
+test("a line that was undone can be edited once it is exported, but not reset", async () => {
+  await using world = await applied(handler("hunter", "1m"), handler("hunter", "2m"));
+  await world.run(`changes undo ${world.id}`);
+  const isUndo = (repeat) => {
+    world.write({ "git/handlers/x.yaml": handler("hunter", repeat) });
+    return world.run("diff DIR/git").then(({ err }) => err.includes("this undoes edits"));
+  };
+  expect(await isUndo("3m")).toBe(true);
+  await isUndo("2m");
+  await world.run("export DIR/git");
+  expect([await isUndo("3m"), await isUndo("2m")]).toEqual([false, true]);
+});
+
 test("undoing a new secret fails, and names the flag that supplies the old one", async () => {
   await using world = await applied(handler("old", "1m"), handler("new", "1m"));
   expect(await world.run(`changes undo ${world.id}`)).toMatchObject({

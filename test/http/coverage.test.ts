@@ -59,6 +59,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /cluster/tasks 400", "the same"],
   ["GET /cluster/definitions 200", "the same"],
   ["DELETE /cluster/members/* 409", "the same"],
+  ["GET /cluster/members/:id/removal 409", "the same"],
   ["GET /backtests/:name 200", "a backtest that runs: replay/backtest/"],
   ["POST /people/:id/tests 429", "an hour's tests: resources/self-service.test.ts"],
   ["PATCH /people/:id 429", "a day's new addresses: resources/self-service.test.ts"],

@@ -9,7 +9,7 @@ import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { configOf } from "#alertmanager/config/config.ts";
 import { ConfigError } from "#alertmanager/config/reader.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
-import type { NotifiedChange } from "#api/definitions.ts";
+import type { DesiredState, NotifiedChange } from "#api/definitions.ts";
 import { idOf } from "#definitions/definition.ts";
 import type { StatePlan } from "../apply.ts";
 import { pendingEdits } from "../history/export-base.ts";
@@ -45,6 +45,7 @@ export interface EffectReport {
 export interface Planned extends Pick<StatePlan, "changes" | "declared"> {
   /** Set for a change in an editor, which builds on earlier edits instead of undoing them. */
   readonly isEdit?: boolean;
+  readonly exported?: DesiredState["exported"];
 }
 
 export async function reportEffects(
@@ -52,11 +53,11 @@ export async function reportEffects(
   services: DefinitionServices,
   observed: Observations,
 ): Promise<EffectReport> {
-  const { changes, declared, isEdit } = plan;
+  const { changes, declared, exported, isEdit } = plan;
   try {
     const edits = isEdit || changes.length === 0 ? undefined : pendingEdits(services);
     const undone = changes
-      .flatMap((change) => undoneBy(change, edits?.get(idOf(change)) ?? []) ?? [])
+      .flatMap((change) => undoneBy(change, edits?.get(idOf(change)) ?? [], exported) ?? [])
       .map(unstated);
     const touched = [...declared, ...changes.flatMap(({ after, before }) => after ?? before ?? [])];
     const routesHealth = touched.some(routesHealthAlerts);

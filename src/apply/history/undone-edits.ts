@@ -8,6 +8,7 @@
 import type { Definition } from "#definitions/definition.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import type { Change } from "#definitions/plan.ts";
+import { versionsOf } from "#definitions/versions.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { Origin } from "../intents.ts";
 import type { Edit, Entry } from "./entry.ts";
@@ -31,15 +32,24 @@ export function factsOfEdit(edit: Edit, { restores, via }: Origin): Entry["facts
   return { added, removed: [...removed, ...wholeOf(before)] };
 }
 
-/** Says whose edits the change undoes, if any. */
-export function undoneBy(change: Change, edits: readonly Entry[]): string | undefined {
+/** Says whose edits the change undoes, if any. `exported` has the versions of the last export. */
+export function undoneBy(
+  change: Change,
+  edits: readonly Entry[],
+  exported: Readonly<Record<string, string>> = {},
+): string | undefined {
   if (edits.length === 0) return undefined;
   const [was, will] = [change.before, change.after].map((one) =>
     factsOf(one).union(new Set(wholeOf(one))),
   );
+  // The author of an exported file has seen what the edits added. What they removed must still not
+  // return, because the record of the export survives a reset of the file.
+  const isExported =
+    change.before !== undefined &&
+    versionsOf(change.before).every(([id, version]) => exported[id] === version);
   const undone = edits.filter(
     ({ facts }) =>
-      facts?.added.some((fact) => was?.has(fact) && !will?.has(fact)) ||
+      (!isExported && facts?.added.some((fact) => was?.has(fact) && !will?.has(fact))) ||
       facts?.removed.some((fact) => !was?.has(fact) && will?.has(fact)),
   );
   if (undone.length === 0) return undefined;

@@ -54,6 +54,19 @@ export function readRecord(directory: string): ExportRecord | undefined {
   }
 }
 
+/** The server's versions at the last export. Only `export` needs the record, and reports damage. */
+export function exportedVersions(directory: string): Record<string, string> | undefined {
+  try {
+    const record = readRecord(directory);
+    return (
+      record &&
+      Object.fromEntries([...record].flatMap(([id, { server }]) => (server ? [[id, server]] : [])))
+    );
+  } catch {
+    return undefined;
+  }
+}
+
 /** An `undefined` entry is deleted. Writes only if something changes. Throws `FileError`. */
 export function updateRecord(
   directory: string,

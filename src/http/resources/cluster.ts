@@ -10,7 +10,7 @@ import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import { lastCopiesOn } from "#tasks/cluster/last-copies.ts";
-import { ApiError, failure, required } from "../errors.ts";
+import { ApiError, failure, required, unknown } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
@@ -70,26 +70,43 @@ export const cluster = [
   route("POST /cluster/resume", async (_call, { suspension }) => {
     await suspension.resume();
   }),
+  route("GET /cluster/members/:id/removal", async (call, services) => {
+    const { id } = call.params;
+    const warning = await checkRemoval(id, call.query.force, services);
+    if (services.membership.view().members.every((one) => one.id !== id))
+      throw unknown(`unknown member ${id}`);
+    if (warning !== undefined) call.warn(warning);
+  }),
   route("DELETE /cluster/members/:id", async (call, services) => {
     const id = required(call.params.id, "member id");
-    const need = call.query.force ? undefined : await lastCopiesOn(id, services);
-    if (need !== undefined)
-      throw new ApiError(
-        409,
-        `the member was not removed, because ${need}; define them with -cluster, or use -force`,
-      );
-    const partition = onlyPartitionOf(services.membership.view(), id);
+    const warning = await checkRemoval(id, call.query.force, services);
     try {
       await services.membership.remove(id);
     } catch (error) {
       throw failure(`failed to remove member: ${errorMessage(error)}`);
     }
-    if (partition === undefined) return;
-    call.warn(
-      `the partition ${partition} has no member left; nobody is paged for its senders until they write to another one`,
-    );
+    if (warning !== undefined) call.warn(warning);
   }),
 ];
+
+/** Throws if the member must stay. Returns a warning about the effect of its removal, if any. */
+async function checkRemoval(
+  id: string,
+  isForced: boolean | undefined,
+  services: Services<"cluster" | "tasks">,
+): Promise<string | undefined> {
+  const need = isForced ? undefined : await lastCopiesOn(id, services);
+  if (need !== undefined)
+    throw new ApiError(
+      409,
+      `the member was not removed, because ${need}; define them with -cluster, or use -force`,
+    );
+  const partition = onlyPartitionOf(services.membership.view(), id);
+  return (
+    partition &&
+    `the partition ${partition} has no member left; nobody is paged for its senders until they write to another one`
+  );
+}
 
 /** Returns the member's partition, if no other member is in it. */
 function onlyPartitionOf({ members }: ClusterView, id: string): string | undefined {

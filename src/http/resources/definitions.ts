@@ -103,7 +103,11 @@ export const definitions = [
         const subjects = await subjectsOf(check || advise ? examined : [], all);
         const undeclared = await undeclaredEdits(plan, state.team, services);
         const advice = check || advise ? await adviceOf(subjects, all) : NO_ADVICE;
-        const report = await effectsOf({ changes, declared }, all, (id) => hasUser(id, all));
+        const report = await effectsOf(
+          { changes, declared, exported: call.body.exported },
+          all,
+          (id) => hasUser(id, all),
+        );
         const tag = await tagOfChanges(changes, all);
         return withTag(
           jsonResponse({
@@ -150,7 +154,11 @@ export const definitions = [
           precondition,
           async authorize(plan) {
             await authorizeChanges(call.user, call.body, plan.changes, services);
-            report = await effectsOf({ ...plan, isEdit }, services, (id) => hasUser(id, services));
+            report = await effectsOf(
+              { ...plan, isEdit, exported: call.body.exported },
+              services,
+              (id) => hasUser(id, services),
+            );
             if (!plan.changes.some(({ kind }) => kind === "alertmanager")) return;
             const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
             await rememberCurrentRoutes(state.team, services);

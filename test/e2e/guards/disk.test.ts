@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
@@ -100,6 +101,8 @@ describe.skipIf(!canMount)("a disk", () => {
       );
       mustRun("kapacitor", "-url", lone.url, "define", "cpu", "-tick", script, "-dbrp", "d.r");
       mustRun("kapacitor", "-url", lone.url, "enable", "cpu");
+      // The checkpoint after a change of a definition would make room again.
+      await until("the log is empty", () => statSync(file("kapacitor.db-wal")).size === 0);
       fill();
       let { refused } = await write(ids("a"));
       expect(refused.get("a29")).toContain("write the points again");

@@ -248,6 +248,10 @@ describe("the local tasks of another member", () => {
       409,
       expect.stringContaining("the tasks own;"),
     ]);
+    const check = (query) =>
+      call(cluster.at(1), "GET", `/cluster/members/${memberId(2)}/removal${query}`);
+    expect(await check("")).toMatchObject({ status: 409, text: removal.text });
+    expect((await check("?force=true")).status).not.toBe(409);
   });
 
   test("are not the last copies if a third member runs them", async () => {

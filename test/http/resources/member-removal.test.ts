@@ -13,10 +13,9 @@ test("the removal of a partition's last member warns that its senders are not mo
   const partition = { name: "two", tags: ["host"] };
   for (const id of ["c", "d"])
     server.fakes.membership.members.push({ ...member(id, id, 1), partition });
-  const warningOf = async (id) =>
-    (await server.call("eva:long-enough", `DELETE /cluster/members/${id}`)).headers.get(
-      WARNING_HEADER,
-    );
+  const warningOf = async (id, request = `DELETE /cluster/members/${id}`) =>
+    (await server.call("eva:long-enough", request)).headers.get(WARNING_HEADER);
   expect(await warningOf("c")).toBeNull();
+  expect(await warningOf("d", "GET /cluster/members/d/removal")).toStartWith("the partition two");
   expect(await warningOf("d")).toStartWith("the partition two has no member left");
 });

@@ -62,7 +62,7 @@ export function tornPlatter(
     const store = SqliteStore.open(path, all, STILL, silentLog);
     for (const commit of unsynced) {
       void store.commit(writesOf(commit));
-      void store.backup();
+      store.commitNow();
     }
     const left = join(directory, "left.db");
     writeFileSync(left, readFileSync(path));
