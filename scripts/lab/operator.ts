@@ -28,6 +28,12 @@ export function actAsOperator(port: number, dataDir: string, settings = ""): voi
   globalThis.fetch = fetchAsOperator;
 }
 
+/** For programs that take their credentials in the URL. */
+export function withOperatorToken(url: string): string {
+  const token = tokens.get(new URL(url).port);
+  return token === undefined ? url : url.replace("//", `//operator:${token}@`);
+}
+
 export function isOperatorOf(url: string): boolean {
   return tokens.has(new URL(url).port);
 }

@@ -5,6 +5,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { BINARY, freePort, until } from "#scripts/lab/lab.ts";
+import { withOperatorToken } from "#scripts/lab/operator.ts";
 import {
   ALERTMANAGER,
   missingProgram,
@@ -13,7 +14,7 @@ import {
 } from "#scripts/lab/real-server.ts";
 
 async function amtool(url: string, words: string, input = ""): Promise<string> {
-  const command = ["amtool", `--alertmanager.url=${url}`, ...words.split(" ")];
+  const command = ["amtool", `--alertmanager.url=${withOperatorToken(url)}`, ...words.split(" ")];
   const child = Bun.spawn(command, { stdin: Buffer.from(input), stderr: "pipe" });
   const [out, err] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   if ((await child.exited) !== 0) throw new Error(`amtool ${words}: ${out}${err}`);

@@ -71,9 +71,7 @@ describe.skipIf(problem !== undefined)(`a first start ${problem ?? ""}`.trim(), 
   test("begins with init, which tests who is notified; the first task then notifies him without a handler", async () => {
     home = mkdtempSync(join(tmpdir(), "kapacitor-first-"));
     const said = await initJob({ bin: resolve("dist"), home });
-    expect(said).toEndWith(
-      "http://localhost:9092/ is the web UI, which shows firing alerts and who was notified\n",
-    );
+    expect(said).toMatch(/^open http:\/\/localhost:9092\/#sign-in\?secret=\S+ within ten minutes/m);
     expect(readFileSync(join(home, ".kapacitor/kapacitor.conf"), "utf8")).toContain("[[slack]]");
   });
 });
