@@ -5,7 +5,7 @@
  * a proxy or another account on this host has the same address as the owner.
  */
 
-import { type Access, type AccessRule, isIngestion } from "#api/access.ts";
+import { type Access, type AccessRule, isIngestion, receivesAlerts } from "#api/access.ts";
 import { ANONYMOUS_NAME, administrator, isAllowed, type Principal } from "#auth/permissions.ts";
 import { ApiError } from "../errors.ts";
 import { V2_WRITE, V3_WRITE } from "../route.ts";
@@ -67,7 +67,8 @@ export function uncheckedUser(
   if (access === "public" || access === "integration") return UNCHECKED;
   if (!settings.authEnabled && access !== "operator") {
     if (settings.anonymousAccess === "unrestricted") return UNRESTRICTED;
-    if (allowsAnonymous || isIngestion(access)) return SENDER;
+    const mayWrite = access === "write_points" && settings.anonymousAccess === "send";
+    if (allowsAnonymous || receivesAlerts(access) || mayWrite) return SENDER;
   }
   return openFor === "profiling" && settings.pprofEnabled ? UNCHECKED : undefined;
 }
