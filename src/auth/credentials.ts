@@ -1,6 +1,7 @@
 /**
  * Extracts a request's credentials: a bearer token, Basic authentication, or the `u` and `p` query
  * parameters, in that order. An API token can take the place of the bearer token or the password.
+ * One in the query comes first, because a proxy in front may need the header for itself.
  */
 
 import { isApiToken } from "./api-tokens.ts";
@@ -22,6 +23,8 @@ export interface CredentialSources {
 }
 
 export function readCredentials({ authorization, query }: CredentialSources): Credentials {
+  const password = query.get("p") ?? "";
+  if (isApiToken(password)) return { kind: "api-token", token: password };
   const [scheme, value, ...more] = (authorization ?? "").split(" ");
   if (value !== undefined && more.length === 0) {
     if ((scheme === "Bearer" || scheme === "Token") && isApiToken(value))
@@ -33,8 +36,6 @@ export function readCredentials({ authorization, query }: CredentialSources): Cr
     }
   }
   const name = query.get("u") ?? "";
-  const password = query.get("p") ?? "";
-  if (isApiToken(password)) return { kind: "api-token", token: password };
   return name === "" || password === "" ? { kind: "none" } : { kind: "password", name, password };
 }
 
