@@ -287,6 +287,16 @@ describe("a joining member", () => {
     ]);
   });
 
+  test("shares the operator's tokens only when an administrator asks for it", async () => {
+    const world = new Members();
+    const [, b] = await world.start();
+    const { token } = await b.must(OPERATOR, "POST /tokens", TOKEN);
+    await world.form();
+    expect(await world.statuses(token)).toEqual([401, 200, 401]);
+    await b.must(OPERATOR, "POST /users/share", { names: ["operator"] });
+    expect(await world.statuses(token)).toEqual(EVERYWHERE);
+  });
+
   test("does not bring its users along after a crash during the join", async () => {
     const world = new Members();
     const [a, b] = await world.start();

@@ -121,7 +121,7 @@ function memberProblems(
   if (localTokens.length > 0) {
     const text = `API tokens that are valid only on this member: ${few(localTokens)}`;
     const advice =
-      "run kapacitor user share with their creator against that member, or replace them";
+      "run against that member: kapacitor user share CREATOR, or kapacitor user share operator if no user created them";
     problems.push(problem(name, text, advice));
   }
   const withAdmin = all.find((other) => other.hasAdmin);
