@@ -9,6 +9,6 @@ export function unknownHandlerKinds({ disabledHandlers }: RunOptions): string[] 
   const kinds = HANDLER_KINDS.map(({ kind }) => kind);
   return [...disabledHandlers.difference(new Set(kinds))].map(
     (name) =>
-      `-disable-handlers names ${JSON.stringify(name)}, which is no kind of handler${suggest(name, kinds)}`,
+      `-disable-handlers names ${JSON.stringify(name)}, which is no kind of handler; ${suggest(name, kinds)}`,
   );
 }

@@ -21,7 +21,7 @@ const RULES = `groups:
 /** The page waits a minute for Prometheus. Here, that ends as soon as Kapacitor has both alerts. */
 const SLEEP = `#!/bin/sh
 [ "$1" = 60 ] || exec /bin/sleep "$1"
-until curl "$KAPACITOR_URL/api/v2/alerts" | grep Down | grep -q Known; do /bin/sleep 0.2; done
+until kapacitor alert list -all | tr -d "\\n" | grep Down | grep -q Known; do /bin/sleep 0.2; done
 `;
 
 /** Keeps the page's daemon running until it has sent the alert. */

@@ -205,6 +205,19 @@ test('with "alerts", anybody reads and responds, also with a foreign password, a
   expect((await send("DELETE /tasks/x", await token("api"))).status).toBe(204);
 });
 
+test('with "alerts", writing points still needs a token', async () => {
+  const { send, token } = server({ anonymousAccess: "alerts" });
+  const write = async (headers) => (await send("POST //write?db=d", headers)).status;
+  expect([await write({}), await write(await token("write_points"))]).toEqual([403, 204]);
+});
+
+test("a token in the query works behind a proxy that has a password of its own", async () => {
+  const { send, token } = server();
+  const secret = (await token("read")).Authorization.replace("Bearer ", "");
+  expect((await send(`GET /tasks?p=${secret}`, basic("proxy:password"))).status).toBe(200);
+  expect((await send("GET /tasks", basic("proxy:password"))).status).toBe(401);
+});
+
 test("a refused program is listed until it succeeds, and a browser or a sender never is", async () => {
   const { send, token, refusedClients } = server();
   const agent = { "User-Agent": "curl/8.5.0" };
@@ -213,9 +226,11 @@ test("a refused program is listed until it succeeds, and a browser or a sender n
   await send("GET /tasks", PAGE);
   await send("POST //write?db=d", { ...agent, ...basic("a:b") }, "x");
   expect(refusedClients.list()).toEqual([
-    "curl/8.5.0 at 127.0.0.1 (GET /debug/vars)",
-    "curl/8.5.0 at 127.0.0.1 (GET /tasks/:id)",
+    "curl/8.5.0 at 127.0.0.1 (GET /debug/vars, which needs the permission read)",
+    "curl/8.5.0 at 127.0.0.1 (GET /tasks/:id, which needs the permission read)",
   ]);
   await send("GET /debug/vars", { ...agent, ...(await token("read")) });
-  expect(refusedClients.list()).toEqual(["curl/8.5.0 at 127.0.0.1 (GET /tasks/:id)"]);
+  expect(refusedClients.list()).toEqual([
+    "curl/8.5.0 at 127.0.0.1 (GET /tasks/:id, which needs the permission read)",
+  ]);
 });

@@ -163,7 +163,10 @@ class Losses {
     const team = teamOf(was) === undefined ? teamOf(will) : undefined;
     if (team !== undefined && route !== undefined && !isDefault)
       return { isStated: false, why: this.#bypassText(team, route, "also") };
-    if (source === "global") return { isStated: false, why: "routes replace global receivers" };
+    if (source === "global") {
+      const why = "routes replace global receivers for posted alerts, but not for those of rules";
+      return { isStated: false, why };
+    }
     const isByRule =
       sample.after !== sample.before &&
       after.reach(sample.before.alert).destinations.some((one) => one.key === key && isLive(one));

@@ -310,11 +310,16 @@ export class ApiClient {
     if (response.ok) return response;
     const text = failureText(response.status, await response.text());
     const isAnonymous = this.#authorization === undefined && this.#credentials.size === 0;
-    const name = response.status === 401 && isAnonymous ? `; ${this.#credentialsHint()}` : "";
-    if (typeof found === "string")
-      throw new ApiError(response.status, `this command needs credentials: ${found}`);
     const code = response.headers.get(ERROR_CODE_HEADER) ?? undefined;
-    throw new ApiError(response.status, text + name, { code });
+    // An API token is never an administrator.
+    const takesToken = code !== "needs-admin" && code !== "needs-operator";
+    if (typeof found === "string") {
+      const other = takesToken ? ", or set KAPACITOR_TOKEN to an API token" : "";
+      throw new ApiError(response.status, `this command needs credentials: ${found}${other}`);
+    }
+    const needsHint = response.status === 401 && isAnonymous && code !== "needs-operator";
+    const hint = needsHint ? `; ${this.#credentialsHint(takesToken)}` : "";
+    throw new ApiError(response.status, text + hint, { code });
   }
 
   /**
@@ -340,9 +345,10 @@ export class ApiClient {
     return (await this.#segmentsProbe).headers.has(SEGMENTS_HEADER) ? moved : path;
   }
 
-  #credentialsHint(): string {
+  #credentialsHint(takesToken: boolean): string {
     const { protocol, host } = new URL(this.#origin);
-    return `set KAPACITOR_TOKEN to an API token, or pass credentials in -url or KAPACITOR_URL: ${protocol}//USER:PASSWORD@${host}${this.#prefix}`;
+    const token = takesToken ? "set KAPACITOR_TOKEN to an API token, or " : "";
+    return `${token}pass credentials in -url or KAPACITOR_URL: ${protocol}//USER:PASSWORD@${host}${this.#prefix}`;
   }
 
   async #fetch(

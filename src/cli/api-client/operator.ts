@@ -31,7 +31,7 @@ export async function findOperatorAccess(
     text = await readFile(path, "utf8");
   } catch (error) {
     if (errorCode(error) !== "EACCES") return undefined;
-    return `you cannot read ${path}, so run this command with sudo, or set KAPACITOR_TOKEN to an API token`;
+    return `you cannot read ${path}, so run this command with sudo`;
   }
   const file = parseOperatorFile(text);
   if (file?.port !== Number(url.port || (url.protocol === "https:" ? 443 : 80))) return undefined;

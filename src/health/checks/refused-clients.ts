@@ -20,7 +20,7 @@ const KEPT_MS = 8 * DAY_MS;
 const AGENT_LENGTH_MAX = 60;
 
 export const REFUSED_ADVICE =
-  "if you know the program, give it an API token: kapacitor token create NAME -permissions api";
+  "if you know the program, give it those credentials: kapacitor token create NAME -permissions PERMISSION, or kapacitor user add NAME -admin -password PASSWORD";
 
 /** Its row says that the list was sent, or that the server has always needed credentials. */
 export const refusalNoticeTable = jsonCodec("refusal_notice", Type.Object({}));
@@ -29,7 +29,7 @@ const ROW = "done";
 export interface Client {
   readonly address: string;
   readonly agent: string;
-  /** The method and the pattern of the path, which contains no input. */
+  /** The method, the pattern of the path, and what it needs. It contains no input. */
   readonly endpoint: string;
 }
 
@@ -76,7 +76,7 @@ export class RefusedClients {
       .values()
       .some(({ firstMs }) => clock.monoMs() - firstMs >= gatherMs);
     if (!isDue || this.#isSending || store.table(refusalNoticeTable).get(ROW)) return;
-    const message = `Since its upgrade, ${member} needs credentials for everything but sending data, and has refused these programs: ${listText(this.list(), "; ")}. Give each an API token. This is sent only once, and kapacitor doctor lists later refusals`;
+    const message = `Since its upgrade, ${member} needs credentials for everything but sending data, and has refused these programs: ${listText(this.list(), "; ")}. Give each the credentials that it needs. This is sent only once, and kapacitor doctor lists later refusals`;
     const alert = { id: "input:refused-programs", tags: { kind: "input" }, message, duration: 0 };
     this.#isSending = true;
     if (

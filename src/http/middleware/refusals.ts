@@ -24,13 +24,14 @@ export function refusalOf(
 ): ApiError {
   if (belowRoot(visit.target.path) === V2_WRITE) return asCoded(error);
   const isAnonymous = !hasCredentials(visit) && error.status === 401;
+  const code =
+    access === "operator" || access === "admin" ? (`needs-${access}` as const) : undefined;
   let refusal = error;
-  if (access === "operator") refusal = new ApiError(error.status, OPERATOR_ONLY, "compact");
+  if (access === "operator") refusal = new ApiError(error.status, OPERATOR_ONLY, "compact", code);
   else if (!settings.authEnabled) {
     const isLimited = isAnonymous && settings.anonymousAccess === "alerts";
-    const cause = isAnonymous ? "this request needs credentials" : error.message;
-    const message = `${isLimited ? ALERTS_ONLY : cause}. ${adviceFor(access)}`;
-    refusal = new ApiError(isLimited ? 403 : error.status, message, "compact");
+    const message = `${isLimited ? ALERTS_ONLY : causeOf(error, isAnonymous)}. ${adviceFor(access)}`;
+    refusal = new ApiError(isLimited ? 403 : error.status, message, "compact", code);
   }
   if (isAnonymous || access === "operator") refusal.operatorFile = operatorToken.path;
   return refusal;
@@ -38,13 +39,20 @@ export function refusalOf(
 
 const ALERTS_ONLY = 'not allowed without credentials, because [http] anonymous-access is "alerts"';
 const OPERATOR_ONLY =
-  "only the server's owner can do this: run the command on the server's host, as the server's user or with sudo";
+  "only the server's owner can do this: run the command on the server's host, as the server's user or with sudo, and not through a proxy";
+
+function causeOf({ message, status }: ApiError, isAnonymous: boolean): string {
+  if (isAnonymous) return "this request needs credentials";
+  return status === 401 ? `${message}; the CLI on the server's host needs no credentials` : message;
+}
+
+const permissionFor = (access: Access): string =>
+  access === "team" ? "api" : access === "oncall" ? "respond" : access === "any" ? "read" : access;
 
 function adviceFor(access: Access): string {
   if (access === "admin")
     return "It needs an administrator's password: on the server's host, run `kapacitor user add NAME -admin -password PASSWORD`";
-  const permission = access === "team" ? "api" : access === "oncall" ? "respond" : access;
-  return `On the server's host, run \`kapacitor token create NAME -permissions ${permission}\`, and send the token as a bearer token, or as the password with any username`;
+  return `On the server's host, run \`kapacitor token create NAME -permissions ${permissionFor(access)}\`, and send the token as a bearer token, or as the password with any username`;
 }
 
 /**
@@ -63,10 +71,12 @@ export async function recordingRefusal(
     ? ignoresPasswords(services)
     : settings.anonymousAccess === "send";
   if (!isListed || access === "operator" || headers.has(PAGE_HEADER)) return check();
+  const needs =
+    access === "admin" ? "an administrator's password" : `the permission ${permissionFor(access)}`;
   const client = () => ({
     address: peer.address,
     agent: headers.get("user-agent") ?? "",
-    endpoint: `${method} ${path}`,
+    endpoint: `${method} ${path}, which needs ${needs}`,
   });
   try {
     const user = await check();

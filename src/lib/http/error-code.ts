@@ -6,4 +6,10 @@
 export const ERROR_CODE_HEADER = "X-Kapacitor-Error-Code";
 
 export type ApiErrorCode =
-  "alert-not-firing" | "no-backtest-data" | "owner-unreachable" | "silence-end" | "unknown-rota";
+  | "alert-not-firing"
+  | "needs-admin"
+  | "needs-operator"
+  | "no-backtest-data"
+  | "owner-unreachable"
+  | "silence-end"
+  | "unknown-rota";

@@ -1,6 +1,7 @@
 /** Opens a sign-in link, and then offers to create the first administrator. */
 
 import { useEffect, useState } from "preact/hooks";
+import type { ResponseBody } from "#api/endpoints.ts";
 import { PASSWORD_LENGTH_MIN } from "#domain/passwords.ts";
 import { type ApiError, call, setConnectionState } from "../api/api.ts";
 import { InputField } from "../components/form.tsx";
@@ -9,6 +10,17 @@ import { setTitle } from "../components/title.ts";
 interface Props {
   readonly secret: string;
   readonly onDone: () => void;
+}
+
+/** After a reload, the link is used up, but this browser has its session. */
+async function openLink(secret: string): Promise<ResponseBody<"GET /sessions">> {
+  try {
+    return await call("POST /owner-sessions", { body: { secret } });
+  } catch (error) {
+    const session = await call("GET /sessions");
+    if (session.name === "") throw error;
+    return session;
+  }
 }
 
 export function OwnerLink({ secret, onDone }: Props) {
@@ -21,7 +33,7 @@ export function OwnerLink({ secret, onDone }: Props) {
   };
   useEffect(() => {
     setTitle("Sign in");
-    call("POST /owner-sessions", { body: { secret } }).then(
+    openLink(secret).then(
       ({ operator }) => (operator?.["needs-admin"] ? setNeedsAdmin(true) : finish()),
       ({ message }: ApiError) => setErrorText(`Could not sign in: ${message}.`),
     );

@@ -186,6 +186,8 @@ test.skipIf(browserMissing() !== undefined)(
     await (await open(url)).getByText("kapacitor sign-in").waitFor();
     const link = mustRun("-url", url, "sign-in").trim();
     const first = await open(link);
+    await first.getByLabel("Username").waitFor();
+    await first.reload();
     await first.getByLabel("Username").fill("eva");
     await first.getByLabel("Password").fill("long-enough");
     expect(await accessibilityViolations(first)).toEqual([]);
