@@ -2,10 +2,12 @@
  * Builds dist/kapacitor, with kapacitord and kapacitorctl as links to it. The build is
  * reproducible.
  *
- * The web UI is bundled first and embedded as compressed files. The binary has bytecode and source
- * maps. It is not minified, because Elysia reads the source text of its handlers. Code that only
- * some roles or handlers use is in separate chunks. Functions that run at startup are adjacent
- * (`start.order`), so that less of the file is read. The binary ignores `.env` and `bunfig.toml` in
+ * The web UI is bundled first and embedded as compressed files. The program is compiled ahead of
+ * time to machine code. A quick build has bytecode for the JIT instead, in which the functions that
+ * run at startup are adjacent (`start.order`), so that less of the file is read.
+ *
+ * The program is not minified, because Elysia reads the source text of its handlers. Code that only
+ * some roles or handlers use is in separate chunks. The binary ignores `.env` and `bunfig.toml` in
  * the working directory.
  */
 
@@ -28,11 +30,11 @@ export interface BuildResult {
 export interface BuildOptions {
   /** Builds to this path, without creating links. */
   readonly outfile?: string;
-  /** The runtime to embed when cross-compiling. */
+  /** Uses the JIT, which makes the build take seconds instead of minutes. */
+  readonly isQuick?: boolean;
+  /** The runtime to embed when cross-compiling, which is possible only with the JIT. */
   readonly runtime?: { readonly target: Bun.Build.CompileTarget; readonly path: string };
-  /**
-   * Source maps add source lines to stack traces. They are a sixth of the size without the runtime.
-   */
+  /** With the JIT, stack traces need source maps to name source lines. */
   readonly sourcemap?: "inline" | "none";
 }
 
@@ -41,17 +43,18 @@ export interface BuildOptions {
  */
 export async function build(options: BuildOptions = {}): Promise<BuildResult> {
   const { outfile = "dist/kapacitor", runtime, sourcemap = "inline" } = options;
+  const usesJit = options.isQuick === true || runtime !== undefined;
   const result = await Bun.build({
     ...PROGRAM,
-    bytecode: true,
-    sourcemap,
+    ...(usesJit && { bytecode: true, sourcemap }),
     plugins: [pagesPlugin(await bundlePages())],
     define: { ...constants(), BUILD_STANDALONE: "true" },
     compile: {
       outfile,
       ...(runtime === undefined ? {} : { target: runtime.target, executablePath: runtime.path }),
-      bytecodeOrder: existsSync(ORDER_PATH) ? ORDER_PATH : false,
-      jitPolicy: JIT_POLICY,
+      ...(usesJit
+        ? { bytecodeOrder: existsSync(ORDER_PATH) && ORDER_PATH, jitPolicy: JIT_POLICY }
+        : { aot: true }),
       // Leaves out the runtime's own command line, such as its package manager.
       trim: true,
       autoloadDotenv: false,
@@ -65,7 +68,8 @@ export async function build(options: BuildOptions = {}): Promise<BuildResult> {
   // The binary embeds its source maps.
   for (const map of new Bun.Glob("dist/*.map").scanSync()) rmSync(map);
   if (!result.success) throw new Error(result.logs.map(String).join("\n"));
-  for (const { level, message } of result.logs) console.warn(`${level}: ${message}`);
+  for (const line of new Set(result.logs.map(({ level, message }) => `${level}: ${message}`)))
+    console.warn(line);
   if (options.outfile !== undefined) return { path: outfile, bytes: statSync(outfile).size };
   for (const link of ["dist/kapacitord", "dist/kapacitorctl"]) {
     if (existsSync(link)) rmSync(link);
@@ -111,12 +115,13 @@ if (import.meta.main) {
     name: "build",
     description: "Builds dist/kapacitor.",
     arguments: {
+      "--quick": "builds in seconds, for the JIT, instead of compiling to machine code",
       "--record": `renews the list of functions that a start runs (${ORDER_PATH}); builds twice`,
       "--pictures": "then renews the pictures of web pages in docs/pictures/, with Chromium",
     },
   });
-  if (flags.has("--record")) await recordStart((await build()).path);
-  const built = await build();
+  if (flags.has("--record")) await recordStart((await build({ isQuick: true })).path);
+  const built = await build({ isQuick: flags.has("--quick") });
   console.log(`${built.path} ${(built.bytes / 1e6).toFixed(1)} MB`);
   if (flags.has("--pictures")) {
     const { takeScreenshots: takePictures } = await import("./lib/pictures.ts");

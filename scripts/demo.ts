@@ -75,7 +75,7 @@ process.exit(exitCode);
 
 async function demo(): Promise<number> {
   say("building the binary");
-  const built = await build();
+  const built = await build({ isQuick: true });
   say(
     `${built.path}, ${(built.bytes / 1e6).toFixed(0)} MB: ${mustRun("kapacitor", "version").trim()}`,
   );

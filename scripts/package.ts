@@ -88,7 +88,7 @@ export async function makePackages(
     }
     const native = Object.entries(MAKERS).filter(([kind]) => kinds.includes(kind));
     for (const architecture of native.length === 0 ? [] : architectures) {
-      const compiled = compile(architecture, work);
+      const compiled = compile(architecture, work, isQuick);
       for (const [kind, { make }] of native) {
         await note({ kind, architecture }, async () => {
           const root = join(work, `${kind}-${architecture}`);
@@ -133,7 +133,7 @@ if (import.meta.main) {
     name: "package",
     description: `Makes packages in ${FOLDER}/ for x64 and arm64.`,
     arguments: {
-      "--quick": "packs fast instead of small, and for this processor only",
+      "--quick": "packs a quick build, fast instead of small, and for this processor only",
       [`[${KINDS.join("|")}|all]`]: "which; default all",
     },
   });

@@ -47,7 +47,9 @@ const { flags, values, rest } = scriptArguments({
     "--full-size": "uses the largest loads and the default delays, which can take hours",
     "--times": "lists the slowest files and tests, and updates test/times.json",
     "--no-install": "does not install system packages; tests that need them are skipped",
-    "[path…]": "only the tests whose path contains one of these, from either tier",
+    "--aot": "with paths, compiles the binary ahead of time, as the tiers do",
+    "[path…]":
+      "only the tests whose path contains one of these, from either tier, on a quick build",
   },
 });
 
@@ -82,8 +84,9 @@ const advice = installServers({
   tier: programTier(),
   mayInstall: !flags.has("--no-install") && files.some((file) => needsBinary(file) || isSlow(file)),
 });
+const buildFlags = rest.length > 0 && !flags.has("--aot") ? ["--quick"] : [];
 const built = files.some(needsBinary)
-  ? step("build", () => command(process.execPath, "scripts/build.ts"))
+  ? step("build", () => command(process.execPath, "scripts/build.ts", ...buildFlags))
   : Promise.resolve(true);
 setInterval(printProgress, PROGRESS_MS);
 if (soakMinutes === undefined) await runOnce();

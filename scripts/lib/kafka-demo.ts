@@ -44,7 +44,7 @@ export async function kafkaDemo(say: Say): Promise<number> {
     return 1;
   }
   say("building the binary");
-  await build();
+  await build({ isQuick: true });
   await using stack = new AsyncDisposableStack();
   say("starting a Kafka broker");
   const kafka = stack.adopt(await RealKafka.start({ brokers: 1 }), (one) => one.close());

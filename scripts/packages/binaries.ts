@@ -17,11 +17,15 @@ export const NAMES = {
 const CACHE = ".cache/packages";
 
 /** Compiles the program into `folder`. Source maps are left out: they are 4 MB of each download. */
-export async function compile(architecture: Architecture, folder: string): Promise<string> {
+export async function compile(
+  architecture: Architecture,
+  folder: string,
+  isQuick: boolean,
+): Promise<string> {
   const outfile = join(folder, `kapacitor-${architecture}`);
   const runtime = { target: `bun-linux-${architecture}`, path: runtimeOf(architecture) } as const;
   const isOwn = process.platform === "linux" && process.arch === architecture;
-  await build({ outfile, sourcemap: "none", ...(isOwn ? {} : { runtime }) });
+  await build({ outfile, isQuick, sourcemap: "none", ...(isOwn ? {} : { runtime }) });
   return outfile;
 }
 

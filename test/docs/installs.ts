@@ -6,7 +6,7 @@
 /** Run as printed by `./scripts/test --slow`, and where. */
 export const ON_HOSTS = {
   "./install.sh": "test/packages/hosts.test.ts",
-  "./scripts/build": "test/packages/clone.test.ts",
+  "./scripts/build --quick": "test/packages/clone.test.ts",
   "./scripts/demo": "test/packages/clone.test.ts",
   "./scripts/package [deb|rpm|oci|tar|npm|all]": "test/packages/clone.test.ts",
   "apt install ./kapacitor_*_amd64.deb": "test/packages/hosts.test.ts",
@@ -28,6 +28,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "kapacitor tour": "runs until it is interrupted: see e2e/tour.test.ts",
   "kapacitor tour -port 8400": "runs until it is interrupted: see e2e/tour.test.ts",
   "./scripts/bench peers": "needs other programs, and takes an hour",
+  "./scripts/build": "builds the binary that ./scripts/test runs",
   "./scripts/test": "is what runs this",
   "./scripts/test --quick": "runs a part of what ./scripts/test does",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
