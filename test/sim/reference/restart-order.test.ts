@@ -28,3 +28,22 @@ test.each([[[0]], [[1]], [[2]], [[0, 1]]])(
       expect(differences(planOf(restarted, isLocal))).toEqual([]);
   },
 );
+
+test("a rolling restart does not revive the old state of a host that writes to one member", () => {
+  const plan = {
+    seed: 1,
+    members: 2,
+    redundancy: 2,
+    seconds: 70,
+    tasks: [{ id: "t", script: `${STREAM}|difference('v').as('v')|alert().crit(lambda: "v" > 1)` }],
+    faults: [
+      { kind: "restart", member: 1, atMs: 10_000, forMs: 2_000 },
+      { kind: "restart", member: 0, atMs: 40_000, forMs: 2_000 },
+    ],
+    // Host `a` pauses while its only member restarts.
+    valueAt: (host, second) =>
+      host === "a" && second > 37 && second < 50 ? undefined : second < 25 ? 0 : 2,
+    gets: (member, host) => member === 0 || host !== "a",
+  };
+  expect(differences(plan)).toEqual([]);
+});
