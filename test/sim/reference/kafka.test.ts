@@ -187,6 +187,31 @@ test("after a partition is added, only a host that really stops is reported", ()
   for (const task of Object.keys(scripts)) expect(levels(play, task)).toEqual(["a: CRITICAL"]);
 });
 
+describe.each(
+  repeats([
+    ["alone", []],
+    ["before a member is killed", [fault("kill", 1, 38, 5)]],
+    ["before two members restart", [fault("restart", 0, 33, 3), fault("restart", 2, 40, 3)]],
+  ]),
+)("when a partition is added %s", (_name, others) => {
+  test("each host that stops during the move is reported, and the others end up healthy", () => {
+    const scripts = { dead: DEADMAN, missing: `${STREAM}${HIGH}.missingData('fire', 10s)` };
+    const hosts = Array.from({ length: 26 }, (_, i) => String.fromCharCode(97 + i));
+    // Producers move at second 30, and one host stops in each second around that.
+    const [stopping, moving] = [hosts.slice(0, 18), hosts.slice(18)];
+    const valueAt = (host, second) =>
+      second > 23 + stopping.indexOf(host) && !moving.includes(host) ? undefined : 0;
+    const faults = [fault("more partitions", 0, 25, 5), ...others];
+    const play = played(planOf(scripts, { faults, valueAt, agents: [hosts], seconds: 100 }));
+    for (const task of Object.keys(scripts)) {
+      const all = sent(play, task);
+      expect(hosts.filter((host) => all[host]?.at(-1).startsWith("CRITICAL"))).toEqual(stopping);
+      // While a host's new member is down, nobody can tell its old one that it has moved.
+      if (others.length === 0) expect(moving.filter((host) => host in all)).toEqual([]);
+    }
+  });
+});
+
 describe("a rule whose group several partitions feed", () => {
   const FULL = `|window().period(60s).every(5s).align()|count('v')|alert().crit(lambda: "count" < N)`;
   const faults = [fault("restart", 0, 80, 3)];
