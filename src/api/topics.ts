@@ -302,6 +302,16 @@ export const endpoints = {
       evaluations: list(Evaluation),
       overruled: optional(list(object({ time: time(), level: string(), reason: string() }))),
       pending: optional(PendingAlert),
+      doubts: optional(
+        list(
+          object({
+            cause: string("`edit`, `gap`, `move` or `old point`."),
+            reason: string(
+              "Why the rule does not resolve the alert yet, even if its data looks healthy.",
+            ),
+          }),
+        ),
+      ),
     }),
     errors: [404],
   },

@@ -6,6 +6,7 @@
  * is only an optimization.
  */
 
+import { hash52 } from "#lib/hash.ts";
 import { SHAPE_NAMES_MAX, SHAPES_MAX } from "./limits.ts";
 
 /**
@@ -26,12 +27,15 @@ export class Shape {
   readonly #index = new Map<string, number>();
   /** Field names in ascending order, which is the order of result columns. */
   readonly sortedNames: readonly string[];
+  /** A 32-bit hash of the names. */
+  readonly hash: number;
 
   constructor(names: readonly string[], types: readonly FieldType[]) {
     this.names = names;
     this.types = types;
     names.forEach((name, slot) => this.#index.set(name, slot));
     this.sortedNames = [...names].sort();
+    this.hash = hash52(names.join()) | 0;
   }
 
   /** The slot of a field in `Point.values`, or −1. */

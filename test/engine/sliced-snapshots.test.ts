@@ -1,6 +1,7 @@
 /** A task with many groups is saved in slices while it keeps running. */
 
 import { expect, test } from "bun:test";
+import { EARLY_SAVE_POINTS_MAX } from "#engine/limits.ts";
 import { jsonPieces } from "#tasks/snapshots/json-pieces.ts";
 import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
 import { TestEngine } from "#test/support/engine.ts";
@@ -101,7 +102,7 @@ test.each([
     snapshotIntervalMs: INTERVAL_MS,
   });
   for (const id of ["a", "b"]) t.start(id, SCRIPT);
-  await t.write("m,h=1 v=1 1");
+  await t.write("m,h=1 v=1 1\n".repeat(EARLY_SAVE_POINTS_MAX + 1));
   const SAVE_MS = 10;
   const begunMs = [];
   const monoMs = t.clock.monoMs.bind(t.clock);

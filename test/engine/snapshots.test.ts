@@ -1,6 +1,7 @@
 /** When states of tasks are saved, and what happens to those that do not fit. */
 
 import { describe, expect, test } from "bun:test";
+import { EARLY_SAVE_POINTS_MAX } from "#engine/limits.ts";
 import type { SnapshotStore } from "#engine/ports.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
@@ -35,6 +36,7 @@ describe("task snapshots", () => {
     const t = new TestEngine({ snapshots, snapshotIntervalMs: 60_000 });
     t.start("a", SCRIPT);
     await t.write("m,h=a v=1 1\nm,h=a v=1 2\n");
+    await t.write("m,h=b w=1 1\n".repeat(EARLY_SAVE_POINTS_MAX));
     t.clock.advance(59_999);
     expect(snapshots.saves).toBe(0);
     t.clock.advance(1);
@@ -42,7 +44,7 @@ describe("task snapshots", () => {
     const after = new TestEngine({ snapshots });
     after.start("a", SCRIPT);
     await after.write("m,h=a v=1 3\n");
-    expect(count(after)).toEqual([3]);
+    expect(count(after)).toEqual([3, EARLY_SAVE_POINTS_MAX]);
   });
 
   test.each([

@@ -1,4 +1,4 @@
-/** A write that lists its points newest first gives the same results as a sorted one. */
+/** A write that lists its points out of order gives the same results as a sorted one. */
 
 import { describe, expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
@@ -91,6 +91,12 @@ describe("a sender that writes its newest point first", () => {
   });
 });
 
+test("a write in which a series steps back and forth is sorted", async () => {
+  const server = new Server("stream|from().measurement('m')");
+  await server.write(linesOf([-10, -30, 0, -20].map((s) => ["a", 1, s])));
+  expect(server.results.map(({ ms }) => ms / 1_000 - NOW_S)).toEqual([-30, -20, -10, 0]);
+});
+
 describe("a write keeps the order of its lines", () => {
   const valuesIn = ({ results }) => results.map(({ text }) => Number(/v=(\d+)/.exec(text)[1]));
   const valuesOf = async (...bodies) => {
@@ -106,7 +112,8 @@ describe("a write keeps the order of its lines", () => {
       ["b", 3, -600],
       ["b", 4, -590],
     ];
-    expect(await valuesOf(points, points.slice(1))).toEqual([1, 2, 3, 4, 2, 3, 4]);
+    const later = points.slice(1).map(([host, v, s]) => [host, v, s + 20]);
+    expect(await valuesOf(points, later)).toEqual([1, 2, 3, 4, 2, 3, 4]);
   });
 
   test("for the other measurements of a write in which one is newest first", async () => {
@@ -124,7 +131,6 @@ describe("a write keeps the order of its lines", () => {
   test.each([
     ["an hour, before its last point", [3_590, 0]],
     ["an hour, within a backlog", [3_570, 3_580, -10, 0]],
-    ["30 seconds, within a backlog", [10, -10, 0]],
   ])("if its sender's clock was set back by %s", async (_, times) => {
     expect(await valuesOf(times.map((s, i) => ["a", i, s]))).toEqual([...times.keys()]);
   });

@@ -138,13 +138,22 @@ test("a group recovers when the series with the wrong timestamp never returns", 
 });
 
 test.each([
-  ["a backfill", 0, span(NOW_S - 60, NOW_S), span(NOW_S - DAY, NOW_S - DAY + 600)],
+  ["a backfill", span(NOW_S - 60, NOW_S), span(NOW_S - DAY, NOW_S - DAY + 600), 4],
   [
     "a backfill of an outage",
-    0,
     [...span(NOW_S - DAY, NOW_S - DAY), ...span(NOW_S, NOW_S)],
     span(NOW_S - DAY + 10, NOW_S - DAY + 600),
+    1,
   ],
+])("%s stays out of the current window", async (_what, live, late, count) => {
+  const server = await run(COUNTS, live);
+  const before = server.results.length;
+  for (const one of [...late, line("m", "a", 1, NOW_S + 30)]) await server.write(one, 0);
+  expect(ends(server, NOW_S).slice(before)).toEqual([30]);
+  expect(server.texts().at(-1)).toContain(`count=${count} `);
+});
+
+test.each([
   [
     "a backfill of a host that is a day ahead",
     DAY,

@@ -13,7 +13,7 @@ type Trace = ResponseBody<"GET /alerts/topics/:topic/events/:event/trace">;
 type Step = Trace["evaluations"][number]["steps"][number];
 
 export function traceLines(
-  { evaluations, overruled = [], pending }: Trace,
+  { doubts = [], evaluations, overruled = [], pending }: Trace,
   timeZone: CommandContext["environment"]["timeZone"],
   columns?: number,
 ): readonly string[] {
@@ -46,6 +46,7 @@ export function traceLines(
   return tableLines(
     ["Data time", "Level", "Receiver", "Result", "At", "Reason"],
     [
+      ...doubts.map(({ reason }) => ["", "→OK", "", "delayed", "", reason]),
       ...(waiting ?? []),
       ...rows,
       ...overruled.map(({ level, reason, time }) => [

@@ -246,7 +246,7 @@ export const task = defineSection({
   fields: {
     dir: text("./tasks", { doc: "Accepted for compatibility and ignored." }),
     "snapshot-interval": duration(MINUTE, {
-      doc: "How often task state is saved to disk. With 0, state is saved only when the task or the server stops.",
+      doc: "How often task state is saved to disk. A rule that gets few points is also saved within two seconds of each. With 0, state is saved only when the task or the server stops.",
     }),
     "groups-max": integer(0, {
       min: 0,

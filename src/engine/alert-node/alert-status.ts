@@ -17,8 +17,10 @@ import type { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
 import type { AlertTopics } from "./alert-topics.ts";
 import type { AbsentField } from "./compared-fields.ts";
+import type { DoubtCause } from "./doubts.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
 import { withTeamLabel } from "./team-alerts.ts";
+import type { WarmUp } from "./warm-up.ts";
 
 const VALUES_MAX = 5;
 const VALUE_CHARS_MAX = 100;
@@ -34,6 +36,7 @@ interface AlertStatusDeps {
   readonly groups: AlertGroups;
   readonly evaluator: LevelEvaluator;
   readonly absent: AbsentSeries | undefined;
+  readonly warmUp: WarmUp | undefined;
 }
 
 export class AlertStatus {
@@ -143,6 +146,7 @@ export class AlertStatus {
     const tags = series.tags();
     const sinceMs = sinceMsOf(state, known) ?? fault?.sinceMs;
     const idleMs = this.#firesOnSilence ? sinceMs : idleSinceMs(group);
+    const doubts = known && state === "firing" ? this.#doubtsOf(known) : [];
     const waitMs = Number(options.forRule?.before ?? 0) / 1e6;
     return {
       state,
@@ -155,8 +159,19 @@ export class AlertStatus {
       values: point === undefined ? {} : this.#valuesOf(point),
       ...(sinceMs !== undefined && { sinceMs }),
       ...(state === "firing" && idleMs !== undefined && { idleSinceMs: idleMs }),
+      ...(doubts.length > 0 && { doubts }),
       ...(state === "pending" && sinceMs !== undefined && { dueMs: sinceMs + waitMs }),
     };
+  }
+
+  hasAlertId(group: Group, id: string): boolean {
+    return this.#deps.groups.hasAlertId(group, id);
+  }
+
+  #doubtsOf(known: AlertGroup): DoubtCause[] {
+    const causes = new Set(this.#deps.warmUp?.causesOf(known));
+    if (known.order?.held !== undefined) causes.add("old point");
+    return [...causes];
   }
 
   latestPoint(topic: string, id: string): LatestPoint | undefined {

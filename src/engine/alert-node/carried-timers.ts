@@ -50,7 +50,7 @@ export class CarriedTimers implements SavedPart {
     for (const known of groups.allocated) {
       if (known.level === OK) known.delay = undefined;
       // A counter may have restarted in the gap. Its low value must not resolve the firing alert.
-      else if (counters.size > 0) warmUp?.begin(known, counters);
+      else if (counters.size > 0) warmUp?.begin(known, "gap", counters);
     }
     for (const timer of saved as readonly SavedTimer[]) {
       const group = from.findGroup(timer.group);

@@ -12,6 +12,7 @@ import { WINDOW_DOUBT_MS_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import { type Period, spanning } from "../status/inexact-results.ts";
 import type { AlertGroup } from "./alert-history.ts";
+import type { DoubtedResult } from "./doubts.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
 import { ancestorsOf, getsOnlyChanges, StatefulAncestors } from "./stateful-ancestors.ts";
 import type { WarmUp } from "./warm-up.ts";
@@ -77,27 +78,31 @@ export class InputGaps {
     for (const known of allocated) this.#beginWarmUp(known, this.#gapOf(known));
   }
 
-  /** Returns the level that counts instead of `evaluated`. Call it before `WarmUp.levelOf`. */
-  levelOf(known: AlertGroup, evaluated: Level, point: Point, timeMs: number): Level {
+  /** Returns how low a rising level might really be. Call it before `WarmUp.assess`. */
+  assess(
+    known: AlertGroup,
+    evaluated: Level,
+    point: Point,
+    timeMs: number,
+  ): DoubtedResult | undefined {
     const current = known.evaluated;
-    if (this.#gaps.size === 0 || evaluated === current) return evaluated;
+    if (this.#gaps.size === 0 || evaluated === current) return undefined;
     const gap = this.#gapOf(known);
-    if (gap === undefined) return evaluated;
+    if (gap === undefined) return undefined;
     const doubtMs = Math.min(this.#windowMs, WINDOW_DOUBT_MS_MAX);
     const lacksGap = doubtMs > 0 && gap.fromMs < timeMs && timeMs < gap.toMs + doubtMs;
     if (evaluated < current) {
       // The alert may have fired after the snapshot was taken, or after the gap.
       if (lacksGap || known.isInherited) this.#beginWarmUp(known, gap);
-      return evaluated;
+      return undefined;
     }
     const { names } = point.shape;
-    if (!lacksGap || !names.some((name) => this.#counts.has(name))) return evaluated;
+    if (!lacksGap || !names.some((name) => this.#counts.has(name))) return undefined;
     const values = point.values.map((value, slot) =>
       this.#counts.has(names[slot] as string) ? HIGHEST_COUNT : value,
     );
     const full = new Point(point.series, point.shape, values, point.timeMs, point.timeNs);
-    const backed = this.#evaluator.highestWithBoth(point, full, evaluated);
-    return Math.max(current, backed) as Level;
+    return { cause: "gap", lowest: this.#evaluator.highestWithBoth(point, full, evaluated) };
   }
 
   #beginWarmUp(known: AlertGroup, gap: Gap | undefined): void {

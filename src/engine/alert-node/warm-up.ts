@@ -1,7 +1,7 @@
 /**
- * Keeps an alert firing while the nodes above it rebuild their state, after an edit or after its
- * data has come here without that state, with a gap or with old points. A partial window or a duration
- * that has just restarted says nothing about whether the alert is resolved.
+ * Begins and ends the doubts (doubts.ts) of an alert node's groups, while the nodes above rebuild their
+ * state. A partial window or a duration that has just restarted says nothing about whether the alert is
+ * resolved.
  */
 
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
@@ -12,30 +12,20 @@ import { OLD_POINT_HOLD_MS, WINDOW_DOUBT_MS_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { Period } from "../status/inexact-results.ts";
-import { isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
+import { DOUBT_CAUSES, Doubt, type DoubtCause, type DoubtedResult } from "./doubts.ts";
 import { DurationBounds } from "./duration-bounds.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
 import { type Refill, StatefulAncestors } from "./stateful-ancestors.ts";
 
-/** What remains of a `Refill`: first the time, then the results, and then the fields. */
-interface Progress {
-  periodMs: number;
-  /** The data time from which `periodMs` counts. */
-  sinceMs: number | undefined;
-  results: number;
-  fields: readonly string[];
+interface GroupDoubts {
+  /** One for each cause. */
+  doubts: Doubt[];
   /** The last point, if its level was overruled and no other point may follow. */
   overruled: Point | undefined;
-  /** True once the results have had a lower level than the alert. */
-  hasDropped?: boolean;
-  /** The data time at which the doubt ends at the latest. Set if a gap is its only cause. */
-  limitMs?: number;
-  /** The latest time at which a gap can have ended. Unset once a result has followed it. */
-  gapEndMs?: number | undefined;
-  /** When an old point first caused the doubt, in monotonic ms. */
-  oldSinceMs?: number;
 }
+
+const NONE: readonly never[] = [];
 
 /** A group without a point for this long has stopped, and its restarted duration does not matter. */
 const STOPPED_AFTER_MS = 15 * 60_000;
@@ -47,7 +37,7 @@ export class WarmUp {
   readonly #context: NodeContext;
   /** How long results stay unreliable after `DurationBounds.isInDoubt`. */
   readonly #afterDoubt: Span;
-  readonly #groups = new Map<AlertGroup, Progress>();
+  readonly #groups = new Map<AlertGroup, GroupDoubts>();
 
   private constructor(
     ancestors: StatefulAncestors,
@@ -75,9 +65,9 @@ export class WarmUp {
   }
 
   /** `emptied` has the names of the nodes that lack the group's state. The default is all. */
-  begin(known: AlertGroup, emptied?: ReadonlySet<string>): void {
+  begin(known: AlertGroup, cause: DoubtCause, emptied?: ReadonlySet<string>): void {
     const refill = this.#ancestors.refill(emptied);
-    if (refill !== undefined) this.#begin(known, refill);
+    if (refill !== undefined) this.#begin(known, cause, refill);
   }
 
   /** Keeps the alert's level until the gap has left the nodes above, or for five minutes. */
@@ -85,16 +75,12 @@ export class WarmUp {
     const whole = this.#ancestors.afterGap();
     if (whole === undefined) return;
     const refill = { ...whole, periodMs: Math.min(whole.periodMs, WINDOW_DOUBT_MS_MAX) };
-    const earlier = this.#groups.get(known);
-    const { fromMs, toMs } = earlier === undefined ? gap : mergeGap(earlier, gap);
-    if (earlier !== undefined) extend(earlier, refill, fromMs);
-    const progress = this.#begin(known, refill);
-    // The first result can be that of a window which was open when the gap began.
-    progress.sinceMs = fromMs;
-    progress.periodMs += toMs - fromMs;
-    progress.gapEndMs = toMs;
-    if (earlier === undefined || earlier.limitMs !== undefined)
-      progress.limitMs = toMs + WINDOW_DOUBT_MS_MAX;
+    const earlier = this.#find(known, "gap");
+    const merged = earlier?.mergeGap(gap) ?? gap;
+    earlier?.extend(refill, merged.fromMs);
+    const doubt = this.#begin(known, "gap", refill);
+    doubt.addGap(merged);
+    doubt.limitMs = merged.toMs + WINDOW_DOUBT_MS_MAX;
   }
 
   /**
@@ -103,30 +89,44 @@ export class WarmUp {
    */
   beginAfterOldPoint(known: AlertGroup): void {
     const nowMs = this.#context.services.clock.monoMs();
-    const oldSinceMs = this.#groups.get(known)?.oldSinceMs ?? nowMs;
-    if (nowMs - oldSinceMs >= OLD_POINT_HOLD_MS) return;
+    if (nowMs - (this.#find(known, "old point")?.beganMs ?? nowMs) >= OLD_POINT_HOLD_MS) return;
     const refill = this.#ancestors.afterOldPoint();
-    if (refill !== undefined) this.#begin(known, refill).oldSinceMs = oldSinceMs;
+    if (refill !== undefined) this.#begin(known, "old point", refill);
   }
 
-  /** Call it when old points have turned out to describe the present. */
-  trustOldPoints(known: AlertGroup): void {
-    if (this.#groups.get(known)?.oldSinceMs !== undefined) this.forget(known);
+  end(known: AlertGroup, cause: DoubtCause): void {
+    this.#keep(known, (doubt) => doubt.cause !== cause);
   }
 
-  #begin(known: AlertGroup, refill: Refill): Progress {
-    const earlier: Refill = this.#groups.get(known) ?? refill;
-    const progress: Progress = {
-      periodMs: Math.max(earlier.periodMs, refill.periodMs),
-      sinceMs: undefined,
-      results: Math.max(earlier.results, refill.results),
-      fields: [...new Set([...earlier.fields, ...refill.fields])],
-      overruled: this.#groups.get(known)?.overruled,
-    };
-    this.#groups.set(known, progress);
+  causesOf(known: AlertGroup): readonly DoubtCause[] {
+    return this.#groups.get(known)?.doubts.map(({ cause }) => cause) ?? NONE;
+  }
+
+  #find(known: AlertGroup, cause: DoubtCause): Doubt | undefined {
+    return this.#groups.get(known)?.doubts.find((doubt) => doubt.cause === cause);
+  }
+
+  #add(known: AlertGroup, cause: DoubtCause): Doubt {
+    const doubt = new Doubt(cause, this.#context.services.clock.monoMs());
+    this.#groups.getOrInsert(known, { doubts: [], overruled: undefined }).doubts.push(doubt);
+    return doubt;
+  }
+
+  #keep(known: AlertGroup, isOpen: (doubt: Doubt) => boolean): void {
+    const own = this.#groups.get(known);
+    if (own === undefined) return;
+    own.doubts = own.doubts.filter(isOpen);
+    if (own.doubts.length === 0) this.forget(known);
+  }
+
+  #begin(known: AlertGroup, cause: DoubtCause, refill: Refill): Doubt {
+    const doubt = this.#find(known, cause) ?? this.#add(known, cause);
+    doubt.extend(refill);
+    doubt.fields = [...new Set([...doubt.fields, ...refill.fields])];
+    doubt.hasDropped = false;
     // The doubt may be over before the first result.
-    if (this.#bounds.canDoubt && refill.fields.length > 0) extend(progress, this.#afterDoubt);
-    return progress;
+    if (this.#bounds.canDoubt && refill.fields.length > 0) doubt.extend(this.#afterDoubt);
+    return doubt;
   }
 
   /**
@@ -137,65 +137,67 @@ export class WarmUp {
     if (state.level === OK) return;
     const { services, task } = this.#context;
     const mayHaveMoved = services.partitionedBy?.() !== undefined && dataTimeOf(state).ms < atMs;
-    if (mayHaveMoved || services.isDivided?.(task) === true) this.begin(known);
+    if (mayHaveMoved || services.isDivided?.(task) === true) this.begin(known, "move");
   }
 
-  /** Returns the level that counts instead of `evaluated`, which is the level of `point`. */
-  levelOf(known: AlertGroup, evaluated: Level, point: Point, timeMs: number): Level {
-    const progress = this.#progressAt(known, timeMs);
-    if (progress === undefined) return evaluated;
+  /** Counts the result `point`, and returns how high its level might really be for each doubt. */
+  assess(
+    known: AlertGroup,
+    evaluated: Level,
+    point: Point,
+    timeMs: number,
+  ): readonly DoubtedResult[] {
+    const own = this.#doubtsAt(known, timeMs);
+    if (own === undefined) return NONE;
     const current = known.evaluated;
-    progress.overruled = undefined;
-    // The restarted durations have grown long enough to give the alert's level again.
-    if (evaluated >= current && progress.hasDropped && this.#bounds.canDoubt) progress.fields = [];
-    const isFilling = current !== OK && this.#isUnreliable(known, progress, timeMs);
-    if (evaluated < current) {
-      progress.hasDropped = true;
-      const held = isFilling ? current : this.#possibleLevel(known, progress, point);
-      if (held > evaluated) {
-        if (this.#ancestors.dropsRepeats) progress.overruled = point;
-        return held;
-      }
-    }
-    if (!isFilling) this.forget(known);
-    return evaluated;
+    const results: DoubtedResult[] = [];
+    this.#keep(known, (doubt) => {
+      if (evaluated < current) doubt.hasDropped = true;
+      // The restarted durations have grown long enough to give the alert's level again.
+      else if (doubt.hasDropped && this.#bounds.canDoubt) doubt.fields = [];
+      const isFilling = current !== OK && this.#isUnreliable(known, doubt, timeMs);
+      if (evaluated >= current) return isFilling;
+      const highest = isFilling ? current : this.#possibleLevel(known, doubt, point);
+      if (highest > evaluated) results.push({ cause: doubt.cause, highest });
+      return highest > evaluated;
+    });
+    own.overruled = results.length > 0 && this.#ancestors.dropsRepeats ? point : undefined;
+    return results;
   }
 
   /** Counts a result that was dropped. Returns the overruled point once reliable data repeats it. */
   skip(known: AlertGroup, timeMs: number): Point | undefined {
-    const last = this.#groups.get(known)?.overruled;
-    const progress = this.#progressAt(known, timeMs);
-    if (progress === undefined) return last;
-    if (this.#isUnreliable(known, progress, timeMs)) return undefined;
-    const { overruled } = progress;
-    if (overruled === undefined) return undefined;
-    const isHeld = this.#possibleLevel(known, progress, overruled) === known.evaluated;
+    const overruled = this.#groups.get(known)?.overruled;
+    const doubts = this.#doubtsAt(known, timeMs)?.doubts ?? NONE;
+    const unreliable = doubts.filter((doubt) => this.#isUnreliable(known, doubt, timeMs));
+    if (unreliable.length > 0 || overruled === undefined) return undefined;
+    const isHeld = doubts.some(
+      (doubt) => this.#possibleLevel(known, doubt, overruled) === known.evaluated,
+    );
     return isHeld ? undefined : overruled;
   }
 
-  #progressAt(known: AlertGroup, timeMs: number): Progress | undefined {
-    const progress = this.#groups.get(known);
-    if (progress?.gapEndMs !== undefined)
-      endGap(progress, timeMs, this.#context.closingWindow.pointMs);
-    if (progress?.limitMs === undefined || timeMs < progress.limitMs) return progress;
-    this.forget(known);
-    return undefined;
+  #doubtsAt(known: AlertGroup, timeMs: number): GroupDoubts | undefined {
+    if (!this.#groups.has(known)) return undefined;
+    this.#find(known, "gap")?.endGap(timeMs, this.#context.closingWindow.pointMs);
+    this.#keep(known, ({ limitMs }) => timeMs < limitMs);
+    return this.#groups.get(known);
   }
 
   /** Counts a result, and returns true if its level says nothing. */
-  #isUnreliable({ group }: AlertGroup, progress: Progress, timeMs: number): boolean {
-    const isFilling = isPartial(progress, timeMs);
+  #isUnreliable({ group }: AlertGroup, doubt: Doubt, timeMs: number): boolean {
+    const isFilling = doubt.countsPartial(timeMs);
     const sinceMs = timeMs - this.#afterDoubt.periodMs - STOPPED_AFTER_MS;
-    if (!this.#bounds.isInDoubt(group, progress.fields, sinceMs)) return isFilling;
-    extend(progress, this.#afterDoubt, timeMs);
+    if (!this.#bounds.isInDoubt(group, doubt.fields, sinceMs)) return isFilling;
+    doubt.extend(this.#afterDoubt, timeMs);
     return true;
   }
 
   /** Returns the highest level, up to the current one, that the true durations and counts allow. */
-  #possibleLevel(known: AlertGroup, progress: Progress, actual: Point): Level {
+  #possibleLevel(known: AlertGroup, doubt: Doubt, actual: Point): Level {
     const { evaluated: current, group } = known;
-    const { longest, range, running } = this.#bounds.assume(group, actual, progress.fields);
-    progress.fields = running;
+    const { longest, range, running } = this.#bounds.assume(group, actual, doubt.fields);
+    doubt.fields = running;
     if (running.length === 0) return OK;
     const open = this.#evaluator.highestOpen(current, (condition) => range.isUnknown(condition));
     return Math.min(current, Math.max(open, this.#evaluator.levelOf(longest, current))) as Level;
@@ -205,59 +207,37 @@ export class WarmUp {
     this.#groups.delete(known);
   }
 
-  /** The values are strings, as in all lists beside this one in the snapshot format. */
+  /** Returns a row for each doubt. The values are strings, as in all lists beside this one. */
   save(out: SnapshotWriter): readonly (readonly string[])[] {
-    return [...this.#groups].map(([{ group }, progress]) => {
-      const { fields, overruled, periodMs, results, sinceMs = "" } = progress;
+    return [...this.#groups].flatMap(([{ group }, { doubts, overruled }]) => {
       const point = overruled ? JSON.stringify(out.point(overruled)) : "";
-      return [out.group(group), periodMs, sinceMs, results, point, ...fields].map(String);
+      return doubts.map(({ fields, periodMs, results, sinceMs = "" }) =>
+        [out.group(group), periodMs, sinceMs, results, point, ...fields].map(String),
+      );
     });
   }
 
-  /** Takes a row of `save` without its group. */
+  /** Returns a row for each group, with the causes of its rows in `save`. */
+  saveCauses(out: SnapshotWriter): readonly (readonly string[])[] {
+    return Array.from(this.#groups.keys(), (known) => [
+      String(out.group(known.group)),
+      ...this.causesOf(known),
+    ]);
+  }
+
+  /** Takes a row of `save` without its group. Stored snapshots may lack its cause. */
   load(known: AlertGroup, row: readonly string[], from: SnapshotReader): void {
     const [periodMs, sinceMs, results, point, ...fields] = row;
-    this.#groups.set(known, {
-      periodMs: Number(periodMs),
-      sinceMs: sinceMs ? Number(sinceMs) : undefined,
-      results: Number(results),
-      fields,
-      overruled: point ? from.point(JSON.parse(point)) : undefined,
-    });
+    const doubt = this.#add(known, "edit");
+    doubt.periodMs = Number(periodMs);
+    doubt.sinceMs = sinceMs ? Number(sinceMs) : undefined;
+    doubt.results = Number(results);
+    doubt.fields = fields;
+    if (point) (this.#groups.get(known) as GroupDoubts).overruled = from.point(JSON.parse(point));
   }
-}
 
-/** Makes the results unreliable for at least `span`, from the next one on. */
-function extend(progress: Progress, span: Span, timeMs = 0): void {
-  const leftMs = progress.periodMs - (timeMs - (progress.sinceMs ?? timeMs));
-  progress.periodMs = Math.max(leftMs, span.periodMs);
-  progress.sinceMs = undefined;
-  progress.results = Math.max(progress.results, span.results);
-}
-
-/** Takes out a gap that no result has followed yet, so that two causes of one gap do not add up. */
-function mergeGap(progress: Progress, gap: Period): Period {
-  const { gapEndMs, sinceMs } = progress;
-  if (gapEndMs === undefined || sinceMs === undefined) return gap;
-  progress.periodMs -= gapEndMs - sinceMs;
-  progress.sinceMs = undefined;
-  return { fromMs: Math.min(sinceMs, gap.fromMs), toMs: Math.max(gapEndMs, gap.toMs) };
-}
-
-/** A gap has ended by the point that causes the next result, which is early if its sender has a backlog. */
-function endGap(progress: Progress, timeMs: number, pointMs = timeMs): void {
-  const { gapEndMs = pointMs, periodMs, sinceMs = timeMs } = progress;
-  progress.periodMs = sinceMs + periodMs - Math.max(0, gapEndMs - pointMs) - timeMs;
-  progress.sinceMs = timeMs;
-  progress.gapEndMs = undefined;
-}
-
-/** Counts a result, and returns true if it may come from a window that was not full. */
-function isPartial(progress: Progress, timeMs: number): boolean {
-  if (progress.sinceMs === undefined || isBeyond(progress.sinceMs, timeMs))
-    progress.sinceMs = timeMs;
-  if (timeMs - progress.sinceMs < progress.periodMs) return true;
-  if (!(progress.results > 0)) return false;
-  progress.results--;
-  return true;
+  loadCauses(known: AlertGroup, causes: readonly string[]): void {
+    for (const [i, doubt] of (this.#groups.get(known)?.doubts ?? NONE).entries())
+      doubt.cause = DOUBT_CAUSES.find((cause) => cause === causes[i]) ?? doubt.cause;
+  }
 }

@@ -26,7 +26,9 @@ import {
   savedText,
   savedTuple,
 } from "../snapshots/snapshot.ts";
-import { isBeyond, newTimeline, stepTo, type Timeline } from "../time/timeline.ts";
+import type { Now } from "../time/series-mark.ts";
+import { ServerNow } from "../time/series-marks.ts";
+import { goesBack, type InputTimeline, isBeyond, newTimeline } from "../time/timeline.ts";
 import { copyEntry, ENTRY_ITEMS, MATCH_ITEMS, type Match, type TimeEntry } from "./join-items.ts";
 import { type JoinBatch, type Joined, JoinOutput } from "./join-output.ts";
 
@@ -45,7 +47,7 @@ export interface JoinOptions {
 }
 
 /** The timestamp that an input has reached. Undefined before its first message. */
-interface Head extends Timeline {
+interface Head extends InputTimeline {
   ms: number;
   ns: number;
 }
@@ -88,6 +90,7 @@ export class JoinGroups implements GroupKeeper {
   /** True without `on`, where each group tracks its own timestamps. */
   readonly #isAlone: boolean;
   readonly #context: NodeContext;
+  readonly #now: Now | undefined;
   readonly #output: JoinOutput;
   readonly #byGroup: GroupState<JoinGroup>;
   readonly #groups = new Map<string, JoinGroup>();
@@ -106,6 +109,7 @@ export class JoinGroups implements GroupKeeper {
     this.#isAlone = options.on.length === 0;
     this.#unfinished = this.#inputs;
     this.#context = context;
+    this.#now = ServerNow.of(context);
     this.#output = new JoinOutput(options, context.out);
     this.#byGroup = context.groupState();
     this.#outputs = context.groupTable();
@@ -293,7 +297,7 @@ export class JoinGroups implements GroupKeeper {
 
   /** Drops an input's items with a wrong time. They would be joined or filled when that time comes. */
   #follow(scope: Scope, head: Head, series: Series): void {
-    if (stepTo(head, head.ms, series, this.#context.services) !== "set back") return;
+    if (!goesBack(head, head.ms, series, this.#now, this.#context.services)) return;
     const source = scope.heads.indexOf(head);
     const isWrong = ({ ms }: { readonly ms: number }): boolean => isBeyond(ms, head.ms);
     for (const { item } of scope.matches.remove((one) => one.source === source && isWrong(one)))

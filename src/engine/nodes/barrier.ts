@@ -21,7 +21,9 @@ import { type Counter, defineNode, type NodeContext, QUIET } from "../node.ts";
 import { method, value } from "../properties.ts";
 import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import { savedNumber, savedTuple } from "../snapshots/snapshot.ts";
-import { stepTo, type Timeline } from "../time/timeline.ts";
+import type { Now } from "../time/series-mark.ts";
+import { ServerNow } from "../time/series-marks.ts";
+import { goesBack, type InputTimeline } from "../time/timeline.ts";
 
 const BACKLOG_RETRY_MS = 1_000;
 
@@ -75,9 +77,9 @@ export const barrier = defineNode<Options>({
   start: (options, context) => new Barrier(options, context),
 });
 
-class Watch implements Timeline {
+class Watch implements InputTimeline {
   latestMs = Number.NEGATIVE_INFINITY;
-  jump: Timeline["jump"] = undefined;
+  jump: InputTimeline["jump"] = undefined;
   /** Time of the last point. Initially, the wall time when the group was created. */
   lastMs: number;
   lastNs: number;
@@ -100,6 +102,7 @@ class Watch implements Timeline {
 class Barrier extends ForwardingNode {
   readonly #options: Options;
   readonly #context: NodeContext;
+  readonly #now: Now | undefined;
   readonly #watches: GroupState<Watch>;
   readonly #dropped: Counter;
   #dropping = false;
@@ -108,6 +111,7 @@ class Barrier extends ForwardingNode {
     super(context.out);
     this.#options = options;
     this.#context = context;
+    this.#now = ServerNow.of(context);
     this.#watches = context.groupState({
       save: (watch) => this.#save(watch),
       load: (saved, group) => this.#load(saved, group),
@@ -157,7 +161,7 @@ class Barrier extends ForwardingNode {
   #follow(group: Group, ms: number, series: Series | undefined): void {
     if (this.#options.idle === 0) return;
     const watch = this.#watchOf(group);
-    if (stepTo(watch, ms, series, this.#context.services) === "set back")
+    if (goesBack(watch, ms, series, this.#now, this.#context.services))
       watch.barrierMs = Number.NEGATIVE_INFINITY;
   }
 

@@ -11,7 +11,7 @@ import { defineNode, QUIET } from "../node.ts";
 import { StateTracker } from "../points/state-tracker.ts";
 import { value } from "../properties.ts";
 import { withReferences } from "../runtime/projection.ts";
-import { isBeyond, newTimeline, stepTo } from "../time/timeline.ts";
+import { isBeyond, newTimeline, setBack, stepTo } from "../time/timeline.ts";
 
 interface Options {
   readonly predicate: Expression;
@@ -64,22 +64,23 @@ export const stateDuration = defineNode<Options>({
         as,
         type: "float",
         fresh: () => ({ since: false, beganLate: false, ms: 0, ns: 0, ...newTimeline() }),
-        save: ({ since, ms, ns }) => [since ? 1 : 0, ms, ns],
-        load: ([since = 0, ms = 0, ns = 0]) => ({
+        save: ({ since, ms, ns, beganLate }) => [Number(since), ms, ns, ...(beganLate ? [1] : [])],
+        load: ([since = 0, ms = 0, ns = 0, beganLate = 0]) => ({
           since: since === 1,
-          beganLate: false,
+          beganLate: beganLate === 1,
           ms,
           ns,
           latestMs: ms,
           jump: undefined,
         }),
-        track(state, inState, { series, timeMs, timeNs }) {
-          const { latestMs } = state;
-          const isSetBack = stepTo(state, timeMs, series, context.services) === "set back";
+        setBack(state, fromMs, toMs) {
+          setBack(state, toMs);
           // The duration so far is true if the clock was right before it was set back.
-          if (isSetBack && series.oldSinceMs !== undefined && !state.beganLate)
-            state.ms -= latestMs - timeMs;
-          else if (isSetBack && isBeyond(state.ms, timeMs)) state.since = false;
+          if (!state.beganLate && isBeyond(fromMs, toMs)) state.ms -= fromMs - toMs;
+        },
+        track(state, inState, { series, timeMs, timeNs }) {
+          const isSetBack = stepTo(state, timeMs, series, context.services) === "set back";
+          if (isSetBack && isBeyond(state.ms, timeMs)) state.since = false;
           if (!inState) {
             state.since = false;
             return -1;

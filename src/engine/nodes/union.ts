@@ -33,7 +33,15 @@ import {
   savedNumber,
   savedTuple,
 } from "../snapshots/snapshot.ts";
-import { isBeyond, leavesPresent, newTimeline, stepTo, type Timeline } from "../time/timeline.ts";
+import type { Now } from "../time/series-mark.ts";
+import { ServerNow } from "../time/series-marks.ts";
+import {
+  goesBack,
+  type InputTimeline,
+  isBeyond,
+  leavesPresent,
+  newTimeline,
+} from "../time/timeline.ts";
 
 export const union = defineNode<string>({
   method: "union",
@@ -93,7 +101,7 @@ function sizeOf(message: Message): number {
   return message.kind === "batch" ? message.points.length : 1;
 }
 
-interface Source extends Timeline {
+interface Source extends InputTimeline {
   readonly waiting: ItemQueue<Message>;
   /** Time of the last message; `undefined` before the first. */
   lastMs: number | undefined;
@@ -109,6 +117,7 @@ class Union {
   readonly #renamed: SeriesMemo<Series>;
   readonly #groups: GroupTable;
   readonly #context: NodeContext;
+  readonly #now: Now | undefined;
   #hasExpired = false;
   #isSuspended = false;
   readonly #budget: BufferedPoints;
@@ -126,6 +135,7 @@ class Union {
     this.#groups = context.groupTable((group) => this.#expire(group));
     context.addKeeper(this);
     this.#context = context;
+    this.#now = ServerNow.of(context);
     this.#budget = context.buffered;
     context.saved({
       save: (out) =>
@@ -197,7 +207,7 @@ class Union {
 
   /** Messages with a wrong time would block their input, so they are emitted out of order. */
   #follow(source: Source, ms: number, series: Series): void {
-    if (stepTo(source, ms, series, this.#context.services) !== "set back") return;
+    if (!goesBack(source, ms, series, this.#now, this.#context.services)) return;
     for (const message of source.waiting.remove((one) => isBeyond(one.ms, ms))) {
       this.#release(message);
       if (message.kind !== "barrier") this.#send(message);

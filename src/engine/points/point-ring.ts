@@ -6,6 +6,7 @@
  * trace. A point that does not fit the rows stays an object, in its place in the order.
  */
 
+import { compareTime } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import { type Series, sameStrings } from "#model/series.ts";
 import type { FieldValue, Shape } from "#model/shape.ts";
@@ -70,6 +71,27 @@ export class PointRing {
     if (this.#size === this.#unpacked + 1 || isSameSeries(series, this.#series as Series))
       this.#series = series;
     else this.#setExtra(row, series);
+  }
+
+  /** Like `push`, but puts the point before the later ones at the end. */
+  insert(point: Point): void {
+    const { timeMs, timeNs } = point;
+    const last = this.#size;
+    let index = last;
+    while (index > 0 && compareTime(this.msAt(index - 1), this.nsAt(index - 1), timeMs, timeNs) > 0)
+      index--;
+    this.push(point);
+    if (index === last) return;
+    if (this.#isShared) this.#moveRows(this.#stride);
+    const [cells, stride, extras] = [this.#cells, this.#stride, this.#extras];
+    const [row, lastRow] = [this.#start + index, this.#start + last];
+    const own = cells.slice(lastRow * stride, (lastRow + 1) * stride);
+    cells.copyWithin((row + 1) * stride, row * stride, lastRow * stride);
+    cells.set(own, row * stride);
+    if (extras !== undefined && extras.length > row)
+      extras.splice(row, 0, extras.splice(lastRow, 1)[0]);
+    // The points get new positions, so the next snapshot saves them again.
+    this.dropped += this.#size;
   }
 
   /**

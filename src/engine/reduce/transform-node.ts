@@ -19,7 +19,9 @@ import {
   savedTuple,
   saveValue,
 } from "../snapshots/snapshot.ts";
-import { TimedState } from "../time/timed-state.ts";
+import { GroupMarks } from "../time/series-marks.ts";
+import { StateCopies } from "../time/state-copies.ts";
+import { type TimedCodec, TimedState } from "../time/timed-state.ts";
 import type { FunctionCall } from "./function-call.ts";
 import { FunctionInput } from "./function-input.ts";
 import { ResultShapes } from "./result-shapes.ts";
@@ -37,6 +39,10 @@ export class TransformNode extends ForwardingNode {
   readonly #call: FunctionCall;
   readonly #input: FunctionInput;
   readonly #running: TimedState<Running>;
+  /** Set if the function compares timestamps. */
+  readonly #marks: GroupMarks | undefined;
+  /** Set for a moving average. A cumulative sum counts every point, however old. */
+  readonly #copies: StateCopies<Running> | undefined;
   readonly #shapes: ResultShapes;
 
   constructor(fn: Transform, call: FunctionCall, context: NodeContext) {
@@ -44,25 +50,33 @@ export class TransformNode extends ForwardingNode {
     this.#fn = fn;
     this.#call = call;
     this.#input = new FunctionInput(fn, call.field, context);
-    this.#running = new TimedState(context, {
+    const codec: TimedCodec<Running> = {
       copy: (running) => this.#restore({ ...running }, running.transformer?.save() ?? []),
       save: ({ name, series, type, transformer }, out) => {
         const held = transformer?.save().map(saveValue) ?? [];
         return [name, out.series(series), type ?? null, held];
       },
       load: (saved, _group, from) => this.#load(saved, from),
-    });
+    };
+    this.#running = new TimedState(context, codec);
+    if (fn.timeOf !== undefined) this.#marks = GroupMarks.of(context);
+    else if (fn.affectedResults(call.args) !== undefined) {
+      const replace = (group: Group, running: Running): void =>
+        void this.#running.set(group, running);
+      this.#copies = StateCopies.of(context, { ...codec, replace });
+    }
     this.#shapes = new ResultShapes(call.as);
   }
 
   override point(group: Group, point: Point): void {
     const { series, timeMs } = point;
+    if (this.#marks?.recordsSetBack(group, point)) this.#running.delete(group);
     const known =
       this.#fn.timeOf === undefined
         ? this.#running.get(group)
         : this.#running.at(group, timeMs, series);
     const running = known ?? this.#open(group, series.name, timeMs);
-    const result = this.#transform(running, point);
+    const result = this.#transform(this.#copies?.stateFor(group, point, running) ?? running, point);
     if (result !== undefined) this.out.point(group, result);
   }
 
@@ -86,6 +100,8 @@ export class TransformNode extends ForwardingNode {
   }
 
   override deleteGroup(group: Group): void {
+    this.#marks?.delete(group);
+    this.#copies?.delete(group);
     if (this.#running.delete(group)) this.out.deleteGroup(group);
   }
 

@@ -13,6 +13,7 @@ import type { Point } from "#model/point.ts";
 import { INPUT_LOG_MS, INPUT_LOG_POINTS_MAX, INPUT_LOG_POINTS_MIN } from "../limits.ts";
 import type { ForkTarget } from "../runtime/fork.ts";
 import { type FieldNeeds, NO_FIELDS } from "../runtime/projection.ts";
+import { classify } from "../time/series-mark.ts";
 import { SeriesTallies, type Tally } from "./series-tallies.ts";
 
 /** Identifies a point on any member. */
@@ -341,14 +342,21 @@ export class InputLog implements ForkTarget {
   #goesOnFromOlder(tally: Tally, time: number, nowMs: number): boolean {
     const { olderRun: run, received } = tally;
     if (time >= received) return false;
-    if (run?.before !== received || time <= run.last) {
-      tally.olderRun = { before: received, first: time, last: time, sinceMs: nowMs };
+    if (run?.newestMs !== received || time <= run.last) {
+      tally.olderRun = {
+        newestMs: received,
+        intervalMs: 0,
+        oldSinceMs: nowMs,
+        first: time,
+        last: time,
+      };
       return false;
     }
     run.last = time;
-    // A replay is much faster than real time, and new points interrupt a backlog.
-    const elapsedMs = nowMs - run.sinceMs;
-    return elapsedMs >= SAME_WRITE_MS && time - run.first <= 2 * elapsedMs;
+    // Members must compare their points again soon, but a replay is much faster than real time.
+    const holdMs = Math.max(SAME_WRITE_MS, (time - run.first) / 2);
+    // Their wall clocks differ, and must not change a score.
+    return classify(run, time, { wallMs: Number.NaN, monoMs: nowMs }, holdMs) === "clock step";
   }
 
   /** True if the log shows that an older point has not arrived before with these values. */

@@ -4,6 +4,7 @@ import { hash52 } from "#lib/hash.ts";
 import { releaseSlot, type Series, takeSlot } from "#model/series.ts";
 import { OwnedMemo } from "../groups/series-memo.ts";
 import { FOLLOWED_GROUPINGS_MAX } from "../limits.ts";
+import type { Mark } from "../time/series-mark.ts";
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -17,13 +18,9 @@ export function seriesIdOf(series: Series): number {
 }
 
 /** Points with ascending timestamps, all older than one that arrived before them. */
-export interface OlderRun {
-  /** That newer timestamp. */
-  readonly before: number;
+export interface OlderRun extends Mark {
   readonly first: number;
   last: number;
-  /** When the first point arrived. */
-  readonly sinceMs: number;
 }
 
 export class Tally {

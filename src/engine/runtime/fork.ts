@@ -94,12 +94,6 @@ export class Fork {
   #version = 0;
   /** Counts the additions and removals of targets. */
   changes = 0;
-  readonly #recordsTimes: boolean;
-
-  /** Only one fork may record a point's time. Recorded twice, a sorted run would look out of order. */
-  constructor({ recordsTimes = true }: { readonly recordsTimes?: boolean } = {}) {
-    this.#recordsTimes = recordsTimes;
-  }
 
   /** Changes whenever the fields that the targets read may have changed. */
   get version(): number {
@@ -179,7 +173,6 @@ export class Fork {
    * order.
    */
   push(point: Point, isWanted?: (target: ForkTarget) => boolean): void {
-    if (this.#recordsTimes) point.series.recordTime(point.timeMs);
     const { targets: all, tagged } = this.#routeOf(point.series);
     const targets = isWanted ? all.filter(isWanted) : all;
     for (let i = 0; i < targets.length; i++) targets[i]?.push(point);
@@ -218,7 +211,6 @@ export class Fork {
     for (let i = from; i < end; i++) {
       const point = points[i] as Point;
       point.runIndex = i - from;
-      if (this.#recordsTimes) point.series.recordTime(point.timeMs);
       const { buckets, ordered, tagged } = this.#routeOf(point.series);
       if (ordered !== undefined) for (const target of ordered) target.push(point);
       if (tagged !== undefined) tagged.deal(point, tags);

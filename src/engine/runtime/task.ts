@@ -65,6 +65,8 @@ export interface TaskDeps extends PipelineDeps {
   /** Returns the buffers of the task's previous run, if that has only just stopped. */
   takeStoppedQueues(id: string): QueueLog | undefined;
   isReplicated(): boolean;
+  /** See `EarlySaves`. */
+  recordInput(task: Task): void;
 }
 
 const sources = new SharedValues<readonly Dbrp[]>(SHARED_VALUES_MAX);
@@ -98,6 +100,10 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   peerState: PeerState | undefined = undefined;
   /** The points to skip, because the state that the task has taken over includes them. */
   seen: SeenPoints | undefined = undefined;
+  /** The position in `KnownPoints` of the first point that was written since the task started. */
+  firstPosition = 0;
+  /** True if `EarlySaves` wants to hear of the next point. */
+  reportsInput = true;
   /** The last point of the latest run. See `stalled-time.ts`. */
   lastPoint: Point | undefined = undefined;
   readonly #deps: TaskDeps;
@@ -218,6 +224,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
       return;
     }
     this.#received++;
+    if (this.reportsInput) this.#reportInput();
     if (this.seen?.includes(point)) return;
     const { costs } = this.#deps;
     const isTimed = costs.start(1);
@@ -229,6 +236,15 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     if (isTimed) costs.stop(this.pipeline);
   }
 
+  /** Takes a point that the task has had before. See `CopyFilter`. */
+  pushCopy(point: Point): void {
+    const { pipeline } = this;
+    if (!pipeline.countsCopies || this.state.isLoading) return;
+    pipeline.isCopyPushed = true;
+    this.push(point);
+    pipeline.isCopyPushed = false;
+  }
+
   /** Like `push`, for several points. The array may be overwritten unless `keepsRuns` is set. */
   pushRun(points: Point[], count: number): void {
     if (!this.#running || this.#drained) return;
@@ -237,6 +253,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
       return;
     }
     this.#received += count;
+    if (this.reportsInput) this.#reportInput();
     if (this.inputs[0]?.needsTime === true) this.lastPoint = points[count - 1];
     const root = this.state.root;
     const { costs } = this.#deps;
@@ -252,6 +269,11 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
       this.failed(this.#nodeError(error));
     }
     if (isTimed) costs.stop(this.pipeline);
+  }
+
+  #reportInput(): void {
+    this.reportsInput = false;
+    this.#deps.recordInput(this);
   }
 
   /** Pushes one batch of a query result into the task. Never throws. */

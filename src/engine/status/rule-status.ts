@@ -8,6 +8,7 @@ import type { Level } from "#alert/level.ts";
 import type { LatestPoint } from "#domain/latest-values.ts";
 import { Count, listOf, mapOf, oneOf, Text } from "#lib/decoder.ts";
 import type { AbsentField } from "../alert-node/compared-fields.ts";
+import { DOUBT_CAUSES } from "../alert-node/doubts.ts";
 import type { TaskWork } from "../ports.ts";
 import type { RuleInput } from "./rule-inputs.ts";
 import type { Stall } from "./stalled-time.ts";
@@ -34,6 +35,8 @@ export const SeriesStatus = Type.Object({
   idleSinceMs: Type.Optional(Type.Number()),
   /** When a pending alert fires, if its condition stays true. */
   dueMs: Type.Optional(Type.Number()),
+  /** Why a firing alert would not resolve at once. */
+  doubts: Type.Optional(listOf(oneOf(DOUBT_CAUSES))),
   /** See `series-census.ts`. */
   key: Type.Optional(Type.Number()),
 });
@@ -82,7 +85,7 @@ export const StatusQuery = Type.Object({
   tasks: Type.Optional(listOf(Text)),
   /** The maximum number of examples: for each state of a task, or of pending alerts in total. */
   examples: Count,
-  /** Restricts pending alerts to this event ID. */
+  /** Restricts pending alerts, or the examples of `tasks`, to this event ID. */
   id: Type.Optional(Text),
   /** Selects the rules that have never had data on the member, instead of `tasks`. */
   neverHadData: Type.Optional(Type.Boolean()),

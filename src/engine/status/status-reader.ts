@@ -188,7 +188,7 @@ export class StatusReader implements RuleStatuses, InputSamples {
     return this.#silent.getOrInsertComputed(task, () => new SilentGroups(task));
   }
 
-  #ofTask(task: AgedTask, { examples: examplesMax, census: wanted }: StatusQuery): RuleStatus {
+  #ofTask(task: AgedTask, { examples: examplesMax, id, census: wanted }: StatusQuery): RuleStatus {
     const { nodes } = task.pipeline;
     const census = wanted && new SeriesCensus(wanted === "series");
     const counts = noCounts();
@@ -212,7 +212,8 @@ export class StatusReader implements RuleStatuses, InputSamples {
         const fault = faults.get(group.id);
         const key = census && seriesKey(node.definition.name, group);
         if (status.has(group)) ok--;
-        if (counts[state]++ < examplesMax)
+        const isFirst = counts[state]++ < examplesMax;
+        if (id === undefined ? isFirst : status.hasAlertId(group, id))
           examples.push({ ...status.describe(group, state, fault), ...(key && { key }) });
         if (key !== undefined) {
           census?.add(key, state, fault?.reason === STOPPED.reason || status.isOutdated(group));

@@ -19,6 +19,7 @@ import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
 import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
 import { relatedChanges } from "#changes/related.ts";
+import { doubtsOf } from "#incidents/doubts.ts";
 import { type ExplainedAlert, explanationOf } from "#incidents/explanation.ts";
 import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
 import { handlerNamer } from "#incidents/names.ts";
@@ -62,6 +63,7 @@ export const deliveries = [
       throw unknown(`unknown event "${id}" in topic "${topic}"`);
     }
     const notifications = state && (await notificationsOf(topic, state, services));
+    const doubts = state && (await doubtsOf(state, services));
     const { back, since = services.clock.now() } = state?.incident ?? {};
     const start = { beganMs: (back ?? since).ms, recipients: notifications?.recipients };
     return {
@@ -79,6 +81,7 @@ export const deliveries = [
       evaluations: evaluations.toReversed().map(evaluationJson),
       overruled: overruled.length > 0 ? overruled.toReversed() : undefined,
       pending,
+      doubts: doubts?.length ? doubts : undefined,
     };
   }),
   route(

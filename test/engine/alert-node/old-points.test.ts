@@ -76,6 +76,7 @@ describe.each([
   test.each([
     ["a backfill", (sender) => sender.backfill(40)],
     ["a delayed copy of a write", (sender) => sender.write(40, [NOW_S])],
+    ["an overwrite of an old point", (sender) => sender.write(41, [NOW_S])],
     [
       "a delayed copy that is the first write after a restart",
       async (sender) => {
@@ -92,6 +93,24 @@ describe.each([
     expect(sender.levels).toBe("CRITICAL");
     await sender.report(40, 7);
     expect(sender.levels).toBe("CRITICAL OK");
+  });
+
+  test("a backfill that goes on neither hides an incident nor resolves it", async () => {
+    const sender = new Sender(script);
+    for (const [value, levels] of [
+      [40, ""],
+      [97, "CRITICAL"],
+      [97, "CRITICAL"],
+    ]) {
+      for (let i = 0; i < 12; i++) {
+        await sender.report(value, 1);
+        await sender.write(
+          40,
+          [0, 1, 2].map((s) => sender.nowS - DAY + s),
+        );
+      }
+      expect(sender.levels).toBe(levels);
+    }
   });
 
   test.each([300, 3_600])(
@@ -188,6 +207,103 @@ test("a backfill of one series does not make the host's other series missing", a
   expect(sender.levels).toBe("CRITICAL");
   await report({ var: 40 });
   expect(sender.levels).toBe("CRITICAL OK");
+});
+
+describe.each([
+  ["by host", "'host'"],
+  ["without groups", ""],
+])("an old point within an incident that has resolved, in a rule %s,", (_, groups) => {
+  /** The incident begins with WARNING at second 0, and resolves at second 300. */
+  async function resolved(more = "") {
+    const sender = new Sender(alert("", `${HIGH}.warn(lambda: "v" > 80)${more}`, groups));
+    await sender.report(85, 30);
+    await sender.report(40, 2);
+    return sender;
+  }
+
+  test("does not fire it again", async () => {
+    const sender = await resolved();
+    for (const _ of [1, 2]) {
+      await sender.write(86, [NOW_S + 295 - _]);
+      await sender.report(40, 9);
+    }
+    expect(sender.levels).toBe("WARNING OK");
+  });
+
+  test("fires if its level is higher than was sent", async () => {
+    const sender = await resolved();
+    await sender.write(97, [NOW_S + 295]);
+    expect(sender.levels).toBe("WARNING OK CRITICAL");
+  });
+
+  test("fires if it comes from a slower series of the group", async () => {
+    const sender = await resolved();
+    await sender.write(86, [NOW_S + 295], "host=a,agent=2");
+    expect(sender.levels).toBe("WARNING OK WARNING");
+  });
+
+  test("differs from one after the recovery, which fires", async () => {
+    const sender = await resolved();
+    await sender.write(86, [NOW_S + 305]);
+    expect(sender.levels).toBe("WARNING OK WARNING");
+  });
+
+  test("is an event of its own with .noRecoveries()", async () => {
+    const sender = await resolved(".noRecoveries()");
+    await sender.write(86, [NOW_S + 295]);
+    expect(sender.levels).toBe("WARNING WARNING");
+  });
+
+  test.each([
+    ["lasts", 7, "WARNING OK WARNING"],
+    ["ends within that minute", 2, "WARNING OK WARNING OK"],
+  ])("fires a minute after a clock step, if the new incident %s", async (_, count, levels) => {
+    const sender = await resolved();
+    await sender.report(86, count, { offsetS: -300 });
+    await sender.report(40, 7 - count, { offsetS: -300 });
+    expect(sender.levels).toBe(levels);
+  });
+
+  test("fires at once if the clock has stepped back some minutes before", async () => {
+    const sender = await resolved();
+    await sender.report(40, 12, { offsetS: -300 });
+    await sender.report(86, 1, { offsetS: -300 });
+    expect(sender.levels).toBe("WARNING OK WARNING");
+  });
+
+  test("fires after a minute if its sender reports only changes, although the server restarts", async () => {
+    const sender = await resolved();
+    await sender.report(86, 1, { offsetS: -300 });
+    await sender.restart();
+    await sender.wait(61);
+    expect(sender.levels).toBe("WARNING OK WARNING");
+  });
+});
+
+test.each([
+  ["|window().period(30s).every(30s)", `${HIGH}.all()`],
+  ["|window().period(5m).every(5m)|mean('v').as('v')", HIGH],
+])(
+  "the windows of a healthy backlog resolve no alert that fires now, behind %s",
+  async (nodes, condition) => {
+    const sender = new Sender(alert(nodes, condition));
+    await sender.report(97, 31);
+    await sender.wait(1_800);
+    await sender.report(97, 1);
+    await sender.write(
+      40,
+      Array.from({ length: 170 }, (_, i) => NOW_S + 320 + 10 * i),
+    );
+    await sender.report(97, 70);
+    expect(sender.levels).toBe("CRITICAL");
+  },
+);
+
+test("the timer of .for() goes on after a clock step, behind a window without an aggregate", async () => {
+  const sender = new Sender(alert("|window().period(10s).every(10s)", `${HIGH}.for(3m)`));
+  await sender.report(97, 6);
+  await sender.report(97, 36, { offsetS: -3_600 });
+  expect(sender.levels).toBe("CRITICAL");
 });
 
 describe("a correct sender", () => {
@@ -376,7 +492,7 @@ describe.each([
     await sender.report(99, 7);
     await sender.wait(600);
     await sender.report(99, 1);
-    const missed = Array.from({ length: 50 }, (_, i) => sender.nowS - 20 - 10 * i);
+    const missed = Array.from({ length: 50 }, (_, i) => sender.nowS - 40 - 10 * i);
     await sender.write(1, missed);
     await sender.report(99, 9);
     expect(sender.levels).toBe("CRITICAL");

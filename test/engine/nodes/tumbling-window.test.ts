@@ -106,7 +106,7 @@ describe("a tumbling window", () => {
     ];
     const whole = new TestEngine();
     whole.start("folds", folds);
-    await whole.write(all.join(""));
+    for (const line of all) await whole.write(line);
     const wanted = outcome(whole, "folds").events;
     const snapshots = new Kept();
     const got: unknown[] = [];

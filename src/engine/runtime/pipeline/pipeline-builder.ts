@@ -16,6 +16,7 @@ import type { GroupState } from "../../groups/group-state.ts";
 import { GroupStamp } from "../../kafka/group-stamp.ts";
 import { inputType, outputType } from "../../node.ts";
 import type { NodeInput } from "../../receiver.ts";
+import { CopyFilter, copyPathsOf } from "./copy-filter.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { RunningNode } from "./running-node.ts";
 
@@ -38,12 +39,14 @@ export class PipelineBuilder {
   readonly nodes: readonly RunningNode[];
   readonly starters: (() => void)[] = [];
   readonly sorters: TaskSorters | undefined;
+  readonly copyPaths: ReadonlySet<NodeDefinition> | undefined;
   readonly #pipeline: Pipeline;
   readonly #plan: Plan;
 
   /** Throws if a node type is not implemented. */
   constructor(pipeline: Pipeline, definitions: readonly NodeDefinition[]) {
     this.#pipeline = pipeline;
+    this.copyPaths = copyPathsOf(definitions);
     this.#plan = {
       indexes: new Map(definitions.map((definition, place) => [definition, place])),
       links: new Array<Link[] | undefined>(definitions.length),
@@ -127,10 +130,13 @@ export class PipelineBuilder {
   #link(node: RunningNode, place: number, stamp: GroupStamp | undefined): readonly NodeInput[] {
     const watched = this.#plan.watched[place];
     const links = this.#plan.links[place] ?? [];
-    const { sorters } = this;
+    const { copyPaths, sorters } = this;
+    const stopsCopies = (child: number): boolean =>
+      copyPaths?.has(node.definition) === true && !copyPaths.has(this.#nodeAt(child).definition);
     // Points are counted when they arrive, so an edge that makes them wait cannot count them.
     const counting = links.findIndex(
       ({ child }) =>
+        !stopsCopies(child) &&
         sorters?.above(this.#nodeAt(child).definition) === sorters?.above(node.definition),
     );
     node.outEdges = links.map((link, i) =>
@@ -138,7 +144,8 @@ export class PipelineBuilder {
     );
     const outs = links.map(({ child, input }, i) => {
       const edge = node.outEdges[i] as Edge;
-      return sorters?.inputOf(edge, this.#nodeAt(child).definition, input) ?? edge;
+      const to = sorters?.inputOf(edge, this.#nodeAt(child).definition, input) ?? edge;
+      return stopsCopies(child) ? new CopyFilter(to, this.#pipeline) : to;
     });
     return counting < 0 && watched !== undefined ? [new Watcher(watched, stamp), ...outs] : outs;
   }

@@ -1,0 +1,66 @@
+/**
+ * Keeps a backfill out of a running count, duration or average. Points that are over a minute old
+ * change a copy of the group's state. The next current point discards the copy, and a clock step
+ * continues from it.
+ *
+ * A point that is less old changes the state itself, because its clock may catch up before the step
+ * is recognized, and the state would then lack a minute.
+ */
+
+import type { Group } from "#model/group.ts";
+import type { Point } from "#model/point.ts";
+import type { GroupState } from "../groups/group-state.ts";
+import type { NodeContext } from "../node.ts";
+import type { StateCodec } from "../snapshots/snapshot.ts";
+import { GroupMarks } from "./series-marks.ts";
+import { isBeyond } from "./timeline.ts";
+
+export interface CopiedStates<S> extends StateCodec<S> {
+  copy(state: S): S;
+  /** Makes a copy the group's state. */
+  replace(group: Group, state: S): void;
+  /** Called when the clock of the whole group has stepped back between these timestamps. */
+  setBack?(state: S, fromMs: number, toMs: number): void;
+}
+
+export class StateCopies<S> {
+  readonly #marks: GroupMarks;
+  readonly #states: CopiedStates<S>;
+  readonly #copies: GroupState<S>;
+
+  private constructor(context: NodeContext, marks: GroupMarks, states: CopiedStates<S>) {
+    this.#marks = marks;
+    this.#states = states;
+    this.#copies = context.groupState(states);
+  }
+
+  /** See `GroupMarks.of`. */
+  static of<S>(context: NodeContext, states: CopiedStates<S>): StateCopies<S> | undefined {
+    const marks = GroupMarks.of(context);
+    return marks && new StateCopies(context, marks, states);
+  }
+
+  /** Returns the state that the point changes. `state` is the group's own. */
+  stateFor(group: Group, { series, timeMs }: Point, state: S): S {
+    const marks = this.#marks.get(group);
+    const mark = marks.of(series, timeMs);
+    if (mark === undefined) return state;
+    const { newestMs } = mark;
+    const kind = mark.record(timeMs, this.#marks.now);
+    const copy = this.#copies.size === 0 ? undefined : this.#copies.get(group);
+    if (kind === "old") {
+      if (copy !== undefined || !isBeyond(newestMs, timeMs)) return copy ?? state;
+      return this.#copies.set(group, this.#states.copy(state));
+    }
+    if (copy !== undefined) this.#copies.delete(group);
+    if (kind !== "clock step" || marks.havePassed(newestMs)) return state;
+    if (copy !== undefined) this.#states.replace(group, copy);
+    this.#states.setBack?.(copy ?? state, newestMs, timeMs);
+    return copy ?? state;
+  }
+
+  delete(group: Group): void {
+    this.#marks.delete(group);
+    this.#copies.delete(group);
+  }
+}

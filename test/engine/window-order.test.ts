@@ -1,0 +1,154 @@
+/** An old point takes its place in a window, or is set aside. */
+
+import { describe, expect, test } from "bun:test";
+import { ASIDE_POINTS_MAX, ORDERED_SERIES_MAX } from "#engine/limits.ts";
+import { line, NOW_S, Server, source } from "./node-scripts.ts";
+
+const DAY = 86_400;
+const nowS = (server) => server.site.clock.now().ms / 1_000;
+const range = (from, count, step = 10) => Array.from({ length: count }, (_, i) => from + step * i);
+const write = (server, times, host = "a") =>
+  server.write(times.map((s) => line("m", host, 1, s)).join(""), 0);
+
+async function report(server, count, offsetS = 0, host = "a") {
+  for (let i = 0; i < count; i++) await server.write(line("m", host, 1, nowS(server) + offsetS));
+}
+
+/** The end of each window in seconds from the start, and its count. */
+const countsOf = ({ results }) =>
+  results.map(({ ms, text }) => `${ms / 1_000 - NOW_S}:${/count=(\d+)/.exec(text)[1]}`);
+
+test.each(["", "|median('v')"])(
+  "a late point leaves a sliding window on time, also after a restart (%s)",
+  async (nodes) => {
+    const script = `${source("m")}|window().period(40s).every(10s)${nodes}`;
+    const [late, punctual] = [new Server(script), new Server(script)];
+    const lineAt = (s) => line("m", "a", s, NOW_S + s);
+    for (const s of [0, 10, 20, 23, 25, 30]) await punctual.write(lineAt(s));
+    for (const s of [0, 10, 20, 25, 23]) await late.write(lineAt(s));
+    await late.restart();
+    await late.write(lineAt(30));
+    for (const server of [late, punctual])
+      for (const s of range(40, 5)) await server.write(lineAt(s));
+    expect(late.results).toEqual(punctual.results);
+  },
+);
+
+test("late points of several series keep their tags and fields in a window", async () => {
+  const server = new Server(
+    "stream|from().measurement('m')|window().period(1m).every(1m)|trickle()",
+  );
+  const points = [
+    ["a", 1, 0],
+    ["b", '"text"', 10],
+    ["a", 4, 30],
+    ["b", 5, 40],
+    ["b", 3, 20],
+    ["a", 0, 5],
+    ["a", 9, 60],
+  ];
+  for (const [host, v, s] of points) await server.write(line("m", host, v, NOW_S + s));
+  expect(server.texts().map((text) => /v=(\w+)/.exec(text)[1])).toEqual([
+    "1",
+    "0",
+    "text",
+    "3",
+    "4",
+    "5",
+  ]);
+});
+
+describe.each([
+  ["an incremental", "|window().period(30s).every(30s).align()|count('v')"],
+  ["a buffered", "|window().period(30s).every(30s).align()|where(lambda: TRUE)|count('v')"],
+])("in %s tumbling window", (_, nodes) => {
+  const script = source("m") + nodes;
+
+  test("the points that are set aside are limited, count toward the task, and are logged when they go", async () => {
+    const server = new Server(script);
+    await report(server, 1);
+    const before = server.buffered;
+    await write(server, range(NOW_S - DAY, 10));
+    expect(server.buffered).toBe(before + 10);
+    await write(server, range(NOW_S - DAY + 100, 3 * ASIDE_POINTS_MAX, 1));
+    expect(server.buffered).toBeLessThanOrEqual(before + ASIDE_POINTS_MAX);
+    await report(server, 3);
+    expect(countsOf(server)).toEqual(["30:3"]);
+    expect(server.buffered).toBeLessThanOrEqual(before + 3);
+    expect(
+      server.site.log.filter(({ message }) => message.includes("skipped old points")),
+    ).toHaveLength(1);
+  });
+
+  test("no point is lost after a clock step, although the server restarts", async () => {
+    const server = new Server(script);
+    await report(server, 4);
+    await report(server, 4, -3_610);
+    await server.restart();
+    await report(server, 9, -3_610);
+    expect(countsOf(server).slice(-3)).toEqual(["-3510:3", "-3480:3", "-3450:3"]);
+  });
+
+  test("a backlog that follows the present gets its own windows, however it is split", async () => {
+    const server = new Server(script);
+    await report(server, 3);
+    await server.write("", 120);
+    await report(server, 1);
+    for (const from of [110, 30, 70]) {
+      await write(server, range(NOW_S + from, 4));
+      await report(server, 1);
+    }
+    await report(server, 9);
+    expect(countsOf(server).toSorted()).toEqual(
+      range(30, 9, 30)
+        .map((s) => `${s}:3`)
+        .toSorted(),
+    );
+  });
+});
+
+test("a backlog that follows the present gives a join no window that its other input lacks", async () => {
+  const count = (name) => `${source(name)}|window().period(30s).every(30s).align()|count('v')`;
+  const server = new Server(`var n = ${count("n")}\n${count("m")}|join(n).as('m', 'n').fill(0)`);
+  const both = async (steps) => {
+    for (let i = 0; i < steps; i++)
+      await server.write(["m", "n"].map((name) => line(name, "a", 1, nowS(server))).join(""));
+  };
+  await both(3);
+  await server.write("", 120);
+  await both(1);
+  await write(server, range(NOW_S + 30, 12));
+  await both(12);
+  expect(server.texts().map((text) => /m.count=\d+,n.count=\d+/.exec(text)[0])).toEqual(
+    Array(5).fill("m.count=3,n.count=3"),
+  );
+});
+
+test("a host whose clock is set back stays in a window that it shares, and restarts nothing", async () => {
+  const server = new Server(
+    "stream|from().measurement('m')|window().period(30s).every(30s).align()|count('v')",
+  );
+  for (let i = 0; i < 31; i++) {
+    await write(server, [nowS(server)], "b");
+    await report(server, 1, i < 6 ? 0 : -3_600);
+  }
+  const counts = countsOf(server).map((one) => one.split(":").map(Number));
+  expect(counts.map(([end]) => end)).toEqual(range(30, 10, 30));
+  expect(counts.reduce((sum, [, count]) => sum + count, 0)).toBe(60);
+});
+
+test("series that have ended leave room for the marks of new ones", async () => {
+  const server = new Server(
+    "stream|from().measurement('m')|window().period(30s).every(30s).align()|count('v')",
+  );
+  await server.write(
+    range(0, ORDERED_SERIES_MAX)
+      .map((i) => line("m", `pod${i}`, 1, NOW_S))
+      .join(""),
+    7_200,
+  );
+  await report(server, 1);
+  await write(server, range(NOW_S - DAY, 10));
+  await report(server, 3);
+  expect(countsOf(server).at(-1)).toBe("7230:3");
+});
