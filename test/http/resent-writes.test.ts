@@ -169,7 +169,10 @@ test("a resent remote write is evaluated once", async () => {
 test.each([
   ["a script sent the first copy from another address", { agent: CURL, address: "10.0.0.2" }],
   ["a script appends a line", { agent: CURL, second: `${SPIKE}m value=1 3000\n` }],
-  ["one line of a script has no timestamp", { agent: CURL, first: "m value=99 1000\nm value=1" }],
+  [
+    "one line of a script has no timestamp",
+    { agent: CURL, first: "m,h=b value=1 1000\nm value=99\nm value=1" },
+  ],
   ["a script changes the precision", { agent: CURL, path: "/write?db=db&rp=rp&precision=u" }],
   ["the lines have no timestamps", { first: "m value=99\nm value=1\n" }],
   ["only the first line is the same", { second: "m value=99 1000\nm value=2 2000\n" }],

@@ -3,8 +3,8 @@
  * change a copy of the group's state. The next current point discards the copy, and a clock step
  * continues from it.
  *
- * A point that is less old changes the state itself, because its clock may catch up before the step
- * is recognized, and the state would then lack a minute.
+ * A point that is less old counts, and so do those that have led up to it. They are a backlog that
+ * reaches the present, or come from a clock that may catch up before its step is recognized.
  */
 
 import type { Group } from "#model/group.ts";
@@ -48,14 +48,13 @@ export class StateCopies<S> {
     const { newestMs } = mark;
     const kind = mark.record(timeMs, this.#marks.now);
     const copy = this.#copies.size === 0 ? undefined : this.#copies.get(group);
-    if (kind === "old") {
-      if (copy !== undefined || !isBeyond(newestMs, timeMs)) return copy ?? state;
-      return this.#copies.set(group, this.#states.copy(state));
-    }
+    if (kind === "old" && isBeyond(newestMs, timeMs))
+      return copy ?? this.#copies.set(group, this.#states.copy(state));
     if (copy !== undefined) this.#copies.delete(group);
-    if (kind !== "clock step" || marks.havePassed(newestMs)) return state;
+    const isSetBack = kind === "clock step" && !marks.havePassed(newestMs);
+    if (kind !== "old" && !isSetBack) return state;
     if (copy !== undefined) this.#states.replace(group, copy);
-    this.#states.setBack?.(copy ?? state, newestMs, timeMs);
+    if (isSetBack) this.#states.setBack?.(copy ?? state, newestMs, timeMs);
     return copy ?? state;
   }
 
