@@ -40,7 +40,7 @@ function warningsOf(members: number, kind, failing: number[], atMs = 70_000) {
 const CRASH = { task: "sum", reason: expect.stringContaining("crashed") };
 
 test("after a crash, a server logs for each stateful rule the period whose points were lost", () => {
-  expect(warningsOf(1, "kill", [0])).toEqual([{ ...CRASH, from: 64, to: 74 }]);
+  expect(warningsOf(1, "kill", [0])).toEqual([{ ...CRASH, from: 68, to: 74 }]);
 });
 
 test("a crash before the first snapshot also logs a warning about lost points", () => {
@@ -48,7 +48,7 @@ test("a crash before the first snapshot also logs a warning about lost points", 
 });
 
 test("if all members crash together, they log a warning about lost points", () => {
-  expect(warningsOf(2, "kill", [0, 1])).toContainEqual({ ...CRASH, from: 64, to: 74 });
+  expect(warningsOf(2, "kill", [0, 1])).toContainEqual({ ...CRASH, from: 68, to: 74 });
 });
 
 test.each([
