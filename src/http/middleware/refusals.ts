@@ -51,7 +51,7 @@ const permissionFor = (access: Access): string =>
 
 function adviceFor(access: Access): string {
   if (access === "admin")
-    return "It needs an administrator's password: on the server's host, run `kapacitor user add NAME -admin -password PASSWORD`";
+    return "Run the CLI on the server's host without credentials, or use an administrator's password: `kapacitor user add NAME -admin -password PASSWORD`";
   return `On the server's host, run \`kapacitor token create NAME -permissions ${permissionFor(access)}\`, and send the token as a bearer token, or as the password with any username`;
 }
 
