@@ -56,12 +56,19 @@ test.each([5, 7, 14, 17, 18, 26, 32, 48])(
   },
 );
 
-test.each([12, 14, 15, 18, 44, 45, 64, 70, 93, 97])(
+test.each([12, 14, 15, 18, 44, 64, 70, 93, 97])(
   "no level is lost when points are overwritten, with seed %i",
   (seed) => {
     expect(orderDifferences("overwrites", seed)).toEqual([]);
   },
 );
+
+test("a member that was paused during an incident fires it again for an old point, but loses no level", () => {
+  const found = compare(ORDER_PLANS.overwrites(45, 3));
+  expect(found.map(({ isStuck, lost, untrue }) => ({ isStuck, lost, untrue }))).toEqual(
+    Array(2).fill({ isStuck: false, lost: 0, untrue: 2 }),
+  );
+});
 
 test("a member whose clock is behind takes current points for future ones, but loses no level", () => {
   const found = compare(ORDER_PLANS.overwrites(22, 2));
