@@ -302,6 +302,11 @@ export function addMember(
   mustRun("kapacitorctl", "member", "add", "-url", first.url, added.rpcAddress);
 }
 
+/** Creates an administrator as the server's owner. */
+export function addAdmin(url: string, name: string, password: string): void {
+  mustRun("kapacitor", "-url", url, "user", "add", name, "-admin", "-password", password);
+}
+
 /** Runs the binary asynchronously, so that servers in this process keep responding. */
 export async function runWhileServing(...args: string[]): Promise<string> {
   const run = Bun.spawn([BINARY, ...args], { stdin: "ignore", stdout: "pipe", stderr: "pipe" });

@@ -13,7 +13,7 @@ import {
   openBrowser,
   openPage,
 } from "#scripts/lab/browser.ts";
-import { BINARY, mustRun } from "#scripts/lab/lab.ts";
+import { addAdmin, BINARY } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { found, until } from "#test/support/until.ts";
@@ -118,7 +118,7 @@ secret-dirs = ["${secrets}"]
 [heartbeat]\nurl = "${receiverUrl}heartbeat"\ninterval = "1s"`,
   });
   ({ url } = stack.adopt(daemon, (one) => one.close()));
-  mustRun("-url", url, "user", "add", "eva", "-admin", "-password", "password");
+  addAdmin(url, "eva", "password");
   await api("POST", "users", {
     name: "reader",
     password: "password",

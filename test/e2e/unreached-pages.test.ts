@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BINARY } from "#scripts/lab/lab.ts";
+import { addAdmin, BINARY } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { found, until } from "#test/support/until.ts";
@@ -58,7 +58,7 @@ beforeAll(async () => {
     sections: `[auth]\nenabled = true\nbcrypt-cost = 4\n[ntfy]\nenabled = true\nurl = "${url}"`,
   });
   stack.defer(() => daemon.close());
-  await api("POST users", { name: "eva", password: "password", type: "admin" }, "");
+  addAdmin(daemon.url, "eva", "password");
   for (const id of ["anna", "ben"]) await savePerson(id);
   await savePerson("wanda", "wanda", { levels: ["WARNING"] });
   const date = (days) => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);

@@ -12,7 +12,7 @@ import {
   openPage,
 } from "#scripts/lab/browser.ts";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
-import { BINARY } from "#scripts/lab/lab.ts";
+import { addAdmin, BINARY } from "#scripts/lab/lab.ts";
 import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "#test/handlers/self-signed.ts";
 import { HttpReceiver } from "#test/handlers/support.ts";
 import { alarm, exampleText, sns } from "#test/posted-alerts/source-samples.ts";
@@ -95,7 +95,7 @@ receivers: [{name: chat, webhook_configs: [{url: "${receiver.url}/hook"}]}, {nam
   const sections = (host) =>
     `[auth]\nenabled = true\n[email-input]\nenabled = true\nbind-address = "${host}:0"\ncertificate = "${folder}/mail.pem"\n${gateway}`;
   cluster = await TestCluster.open({ alert: `sns-endpoints = ["${receiver.url}"]`, sections });
-  await post("/users", { name: "admin", password: "long-enough", type: "admin" });
+  addAdmin(cluster.at(0).process.url, "admin", "long-enough");
   for (const member of [0, 1, 2]) {
     await cluster.at(member).process.kill();
     await start(member);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { point, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { PLANTED_SECRET } from "#scripts/lab/daemon-log.ts";
-import { BINARY } from "#scripts/lab/lab.ts";
+import { addAdmin, BINARY } from "#scripts/lab/lab.ts";
 import { until } from "#test/support/until.ts";
 
 const TEAMS = ["web", "db"];
@@ -72,7 +72,7 @@ async function restart(member, launch = []) {
 beforeAll(async () => {
   const sections = `[auth]\nenabled = true\n[[prometheus]]\nname = "p"\nurl = "${server.url}"`;
   cluster = await TestCluster.open({ alert: 'route-topics = ["*"]', sections });
-  await call("admin", "POST", "/users", { name: "admin", password: "long-enough", type: "admin" });
+  addAdmin(cluster.at(0).process.url, "admin", "long-enough");
   for (const member of [0, 1, 2]) await restart(member);
   for (const name of TEAMS) {
     const created = await call("admin", "POST", "/tokens", { name, permissions: [`team:${name}`] });

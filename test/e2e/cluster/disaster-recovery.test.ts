@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, Member, runWhileServing } from "#scripts/lab/lab.ts";
+import { addAdmin, freePort, Member, runWhileServing } from "#scripts/lab/lab.ts";
 import { until } from "#test/support/until.ts";
 
 const [RESTORE, SETTING, DOCTOR] =
@@ -60,12 +60,7 @@ test("the backup of a member that joined restores the cluster on new hosts", asy
   const { members: old } = await install(["127.0.0.11", "127.0.0.12", "127.0.0.13"]);
   for (const { url } of old)
     await until("the member is ready", async () => (await fetch(`${url}/-/ready`)).ok);
-  await until(
-    "eva is created",
-    async () =>
-      (await call(old[0], "POST /users", { name: "eva", password: "long-enough", type: "admin" }))
-        .name === "eva",
-  );
+  addAdmin(old[0].url, "eva", "long-enough");
   await until(
     "eva is replicated",
     async () => (await call(old[1], "GET /users/eva")).scope === "cluster",

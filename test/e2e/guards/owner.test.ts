@@ -145,7 +145,12 @@ test("an upgraded server sends the refused programs once, to a chat and to no pa
   await poll("Telegraf/1.39");
   await until("the message", () => received.length > 0);
   expect(received).toEqual([
-    ["/slack", expect.stringContaining("Telegraf/1.39 at 127.0.0.1 (GET /debug/vars)")],
+    [
+      "/slack",
+      expect.stringContaining(
+        "Telegraf/1.39 at 127.0.0.1 (GET /debug/vars, which needs the permission read)",
+      ),
+    ],
   ]);
   expect(cli("-url", upgraded.url, "doctor").stdout).toContain("it has refused Telegraf/1.39");
 });

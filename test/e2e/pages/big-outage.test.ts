@@ -13,6 +13,7 @@ import {
   openBrowser,
   openPage,
 } from "#scripts/lab/browser.ts";
+import { addAdmin } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { found, until } from "#test/support/until.ts";
@@ -125,7 +126,7 @@ describe.skipIf(browserMissing() !== undefined)("a big outage", () => {
     });
     ({ url } = stack.adopt(daemon, (one) => one.close()));
     browser = stack.adopt(await openBrowser(), (one) => one.close());
-    await api("POST", "users", { name: "eva", password: "password", type: "admin" }, "");
+    addAdmin(url, "eva", "password");
     await api("POST", "users", {
       name: "anna",
       password: "password",

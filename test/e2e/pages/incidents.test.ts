@@ -11,7 +11,7 @@ import {
   openBrowser,
   openPage,
 } from "#scripts/lab/browser.ts";
-import { mustRun } from "#scripts/lab/lab.ts";
+import { addAdmin, mustRun } from "#scripts/lab/lab.ts";
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
 import { screenshots } from "./screenshots.ts";
@@ -61,7 +61,7 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
       startLone({ directory, http, sections }),
       openBrowser(),
     ]);
-    await api("POST", "users", { name: "root", password: "long-secret", type: "admin" });
+    addAdmin(daemon.url, "root", "long-secret");
     await api("POST", "users", { name: "anna", password: "long-secret", permissions: ["respond"] });
     const ways = [
       { kind: "post", options: { endpoint: "pager" } },

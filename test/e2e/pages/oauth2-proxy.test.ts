@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { browserMissing, openBrowser } from "#scripts/lab/browser.ts";
-import { freePort, Member, runWhileServing } from "#scripts/lab/lab.ts";
+import { addAdmin, freePort, Member, runWhileServing } from "#scripts/lab/lab.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import { CLIENT, IdentityProvider } from "#test/support/identity-provider.ts";
 import { startNginx } from "#test/support/nginx.ts";
@@ -52,7 +52,7 @@ test.skipIf(missing !== undefined).each([
         },
         body: JSON.stringify(body),
       });
-    await call("POST", "/users", { name: "eva", password: "long-enough", type: "admin" });
+    addAdmin(member.url, "eva", "long-enough");
     await call("PUT", "/people/ida", {
       zone: "UTC",
       ways: [{ kind: "smtp", options: { to: [email] } }],

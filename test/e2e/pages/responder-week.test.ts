@@ -10,6 +10,7 @@ import {
   openBrowser,
   openPage,
 } from "#scripts/lab/browser.ts";
+import { addAdmin } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { found, until } from "#test/support/until.ts";
@@ -95,7 +96,7 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     });
     ({ url } = stack.adopt(daemon, (one) => one.close()));
     browser = stack.adopt(await openBrowser(), (one) => one.close());
-    await api("POST", "/users", { name: "eva", password: "password", type: "admin" }, "");
+    addAdmin(url, "eva", "password");
     await api("POST", "/users", {
       name: "rita",
       password: "password",

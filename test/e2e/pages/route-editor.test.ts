@@ -11,6 +11,7 @@ import {
   openPage,
 } from "#scripts/lab/browser.ts";
 import { PLANTED_SECRET } from "#scripts/lab/daemon-log.ts";
+import { addAdmin } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
 import { screenshots } from "./screenshots.ts";
@@ -40,6 +41,7 @@ async function open({ sections = "", http = "", files = {} }) {
   return {
     page,
     faults,
+    url: daemon.url,
     see,
     hook: (path) => `${receiver.url}${path}`,
     got: (path, text) =>
@@ -214,7 +216,7 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
       await fill("Password", "long-enough");
       await press("Sign in");
     };
-    await api("POST /users", { name: "admin", password: "long-enough", type: "admin" }, "");
+    addAdmin(ui.url, "admin", "long-enough");
     await go("users");
     await signIn("admin");
     await press("New user");

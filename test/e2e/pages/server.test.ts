@@ -12,6 +12,7 @@ import {
   openPage,
   type Watched,
 } from "#scripts/lab/browser.ts";
+import { addAdmin } from "#scripts/lab/lab.ts";
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
 
@@ -43,11 +44,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
       sections: "[auth]\n  enabled = true",
     };
     [daemon, browser] = await Promise.all([startLone(options), openBrowser()]);
-    // The first user can be created from localhost without credentials.
-    await fetch(`${daemon.url}/kapacitor/v1/users`, {
-      method: "POST",
-      body: JSON.stringify({ ...ADMIN, type: "admin" }),
-    });
+    addAdmin(daemon.url, ADMIN.name, ADMIN.password);
     await api("POST", "/tasks", {
       id: "logs",
       type: "stream",

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { WARNING_HEADER } from "#domain/http/warning-header.ts";
 import { browserMissing, openBrowser, openPage } from "#scripts/lab/browser.ts";
+import { addAdmin } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { DISTANT_HANDOFF } from "#test/support/distant-handoff.ts";
 import { found, until } from "#test/support/until.ts";
@@ -112,7 +113,7 @@ url = "${receiverUrl}"
     });
     ({ url } = stack.adopt(daemon, (one) => one.close()));
     browser = stack.adopt(await openBrowser(), (one) => one.close());
-    await api("POST users", { name: "eva", password: "password", type: "admin" }, "");
+    addAdmin(url, "eva", "password");
   });
   afterAll(() => stack.disposeAsync());
 

@@ -1,7 +1,7 @@
 /** Alertmanager sends to Kapacitor as if that were PagerDuty or Opsgenie. */
 
 import { afterEach, expect, test } from "bun:test";
-import { freePort, until } from "#scripts/lab/lab.ts";
+import { addAdmin, freePort, until } from "#scripts/lab/lab.ts";
 import { RealProcess } from "#scripts/lab/real-process.ts";
 import { missingProgram } from "#scripts/lab/real-server.ts";
 import { HttpReceiver } from "#test/handlers/support.ts";
@@ -23,7 +23,7 @@ test.skipIf(missingProgram("alertmanager") !== undefined).each(Object.keys(CONFI
     const phone = new HttpReceiver();
     undo.push(() => phone.close());
     await using daemon = await daemonWith("[auth]\nenabled = true", "auth-enabled = true");
-    await api(daemon.url, "/users", { name: "root", password: "long-secret", type: "admin" });
+    addAdmin(daemon.url, "root", "long-secret");
     const asAdmin = (path, body) => api(daemon.url, `${path}?u=root&p=long-secret`, body);
     const { token } = await asAdmin("/tokens", { name: "am", permissions: ["integration"] });
     const routes = { route: ROUTE, receivers: [{ name: "ops", rota_configs: [{ rota: "ops" }] }] };

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser } from "playwright-core";
 import { browserMissing, openBrowser } from "#scripts/lab/browser.ts";
-import { freePort, Member } from "#scripts/lab/lab.ts";
+import { addAdmin, freePort, Member } from "#scripts/lab/lab.ts";
 import { RealProcess } from "#scripts/lab/real-process.ts";
 import { missingProgram } from "#scripts/lab/real-server.ts";
 import { cleanUp, openDirectory, undo } from "../influxdb/influx-lab.ts";
@@ -99,8 +99,7 @@ sre = ["admin"]
 "eng/web" = ["respond"]`,
     });
     undo.push(() => member.kill("SIGKILL"));
-    const body = JSON.stringify({ name: "eva", password: SECRET, type: "admin" });
-    await fetch(`${member.url}/kapacitor/v1/users`, { method: "POST", body });
+    addAdmin(member.url, "eva", SECRET);
     browser = await openBrowser();
     undo.push(() => browser.close());
   });
