@@ -3,7 +3,7 @@
  * servers keep the default settings.
  */
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { OPERATOR_FILE, parseOperatorFile } from "#domain/http/operator-file.ts";
 
@@ -24,6 +24,8 @@ export function operatorToken(dataDir: string): string {
 export function actAsOperator(port: number, dataDir: string, settings = ""): void {
   tokens.delete(String(port));
   if (/auth-enabled|anonymous-access/.test(settings)) return;
+  // Comparisons also start 2.0.0, which has no token.
+  if (!existsSync(join(dataDir, OPERATOR_FILE))) return;
   tokens.set(String(port), operatorToken(dataDir));
   globalThis.fetch = fetchAsOperator;
 }

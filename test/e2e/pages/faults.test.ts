@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser, Page } from "playwright-core";
 import { browserMissing, openBrowser } from "#scripts/lab/browser.ts";
+import { anonymousFetch } from "#scripts/lab/operator.ts";
 import { until } from "#test/support/until.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
 
@@ -21,6 +22,8 @@ class FaultyProxy {
   fault: Fault | undefined;
   /** Faults apply only to requests whose URL contains this string. */
   where = "";
+  /** By default, the proxy adds the operator token. */
+  isAnonymous = false;
   readonly #server = Bun.serve({
     port: 0,
     hostname: "127.0.0.1",
@@ -47,7 +50,8 @@ class FaultyProxy {
     if (fault === "comes late") await Bun.sleep(3000);
     try {
       const whole = { method, headers, ...body, decompress: false };
-      const answer = await fetch(`${this.target}${pathname}${search}`, whole);
+      const send = this.isAnonymous ? anonymousFetch : fetch;
+      const answer = await send(`${this.target}${pathname}${search}`, whole);
       return fault === "breaks off" ? broken(answer) : answer;
     } catch {
       return new Response("no member answers", { status: 502 });
@@ -191,6 +195,7 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await process.start();
     await api(2, "POST", "/users", { name: "ann", password: "long-secret", type: "admin" });
     proxy.target = process.url;
+    proxy.isAnonymous = true;
     const page = await browser.newPage();
     const signIn = async (): Promise<void> => {
       await page.getByLabel("Username").fill("ann");
