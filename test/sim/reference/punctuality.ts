@@ -82,20 +82,34 @@ function dueChanges(plan: Plan, host: string, next: Rule, hold: number): string[
   const changes: string[] = [];
   let current: Level = OK;
   let [newest, oldSince, followsHeld] = [-Infinity, Infinity, false];
+  let incident = { from: 0, to: -Infinity, peak: OK as Level };
+  /** The level of an old point that would have fired the last incident again. */
+  let repeated: Level | undefined;
   for (let second = 0; second < plan.seconds; second++) {
     for (const point of sentBy(plan, host, second)) {
-      if (current === OK) newest = -Infinity;
-      const isOld = point.time < newest;
+      const { time } = point;
+      const change = (level: Level): void => {
+        if (level === current) return;
+        changes.push(`${levelName(level)} at ${second}`);
+        if (current === OK) incident = { ...incident, from: time, peak: level };
+        incident.peak = Math.max(incident.peak, level) as Level;
+        incident.to = Math.max(incident.to, time);
+        current = level;
+      };
+      const isOld = time < newest;
       oldSince = isOld ? Math.min(oldSince, second) : Infinity;
-      const counts = !isOld || second - oldSince >= hold;
-      if (counts) oldSince = Infinity;
-      if (counts && point.time <= second + FUTURE_SECONDS) newest = point.time;
+      let counts = !isOld || second - oldSince >= hold;
       const level = next(point, followsHeld && !(isOld && counts));
-      if (level === undefined) continue;
+      if (current === OK && level && !counts) {
+        counts = time < incident.from || time >= incident.to || level > incident.peak;
+        if (!counts) repeated = level;
+      } else if (isOld && counts && repeated && level === OK) change(repeated);
+      if (current === OK && level && counts) newest = -Infinity;
+      if (counts) [oldSince, repeated] = [Infinity, undefined];
+      if (counts && time <= second + FUTURE_SECONDS) newest = time;
+      if (level === undefined || (current === OK && !counts)) continue;
       followsHeld = !counts && level < current;
-      if (followsHeld) continue;
-      if (level !== current) changes.push(`${levelName(level)} at ${second}`);
-      current = level;
+      if (!followsHeld) change(level);
     }
   }
   return changes;
