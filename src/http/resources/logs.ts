@@ -39,11 +39,11 @@ function openSession(call: RouteRequest, services: Uses): Response {
   });
 }
 
-/** Separates `last` from the field filters. */
+/** Separates `last` and the credentials from the field filters, which are logged. */
 function extractLast(query: URLSearchParams): readonly [last: number, others: URLSearchParams] {
   const [given = "0", more] = query.getAll("last");
   const others = new URLSearchParams(query);
-  others.delete("last");
+  for (const name of ["last", "u", "p"]) others.delete(name);
   if (more !== undefined || !/^\d{1,9}$/.test(given)) {
     throw new ApiError(400, "invalid last: expected a single non-negative integer");
   }

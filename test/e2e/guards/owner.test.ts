@@ -2,7 +2,7 @@
 
 import { Database } from "bun:sqlite";
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { OPERATOR_FILE_HEADER } from "#domain/http/operator-file.ts";
@@ -64,6 +64,17 @@ test("a token from the CLI survives a restart, and the operator token does not",
   expect([await statusWith(token), await statusWith(before)]).toEqual([200, 401]);
   await server.logged("kapacitor sign-in");
   expect(server.logTail(200)).not.toContain("kap_");
+});
+
+test("a token in the query is no log filter, and stays out of the log", async () => {
+  const member = await start("query");
+  const token = mustRun("-url", member.url, "token", "create", "ci", "-permissions", "api").trim();
+  const { body } = await anonymousFetch(`${member.url}/kapacitor/v1/logs?last=100&p=${token}`);
+  const reader = body.getReader();
+  expect(Buffer.from((await reader.read()).value).toString()).toContain("msg=");
+  await reader.cancel();
+  await member.logged("created log session");
+  expect(readFileSync(member.logPath, "utf8")).not.toContain(token);
 });
 
 test("the CLI sends the operator token to no other address, port or proxy", async () => {
