@@ -260,6 +260,14 @@ test("a member that is connected but not yet live gets a revocation without wait
   expect(await world.statuses("bob:long-enough")).toEqual(NOWHERE);
 });
 
+test("an API token cannot add a member, also while there are no users", async () => {
+  const [a] = await new Members().start();
+  const { token } = await a.must(OPERATOR, "POST /tokens", TOKEN);
+  const add = (caller) =>
+    a.call(caller, "POST /cluster/members", { "rpc-address": "nodeA02:9091" });
+  expect([(await add(token)).status, (await add(OPERATOR)).status]).toEqual([403, 204]);
+});
+
 describe("a joining member", () => {
   async function joined() {
     const world = new Members();
