@@ -255,7 +255,9 @@ async function checkCluster(): Promise<void> {
 }
 
 async function checkUsers() {
-  check("users", await get(A, "/users"), { users: expected.users });
+  // The cluster encrypts itself at some point, and from then on, the list also has a scope.
+  const users = listOf(await get(A, "/users"), "users").map(({ scope: _, ...user }) => user);
+  check("users", users, expected.users);
   for (const login of expected.logins) {
     const { status } = await ask(A, "GET", `${V1}/ping`, undefined, login);
     check(`login of ${login.split(":")[0]}`, status, 204);

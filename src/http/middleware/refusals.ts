@@ -43,7 +43,8 @@ const OPERATOR_ONLY =
 
 function causeOf({ message, status }: ApiError, isAnonymous: boolean): string {
   if (isAnonymous) return "this request needs credentials";
-  return status === 401 ? `${message}; the CLI on the server's host needs no credentials` : message;
+  if (status !== 401) return message;
+  return `${message}; the CLI on the server's host needs no credentials, and behind a proxy with a password of its own, the token goes in ?p=TOKEN`;
 }
 
 const permissionFor = (access: Access): string =>

@@ -356,6 +356,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await start();
     await api("POST", "/users", { name: "ann", password: "long-secret", type: "admin" });
 
+    await page.context().clearCookies();
     await page.goto(`${daemon.url}/#tasks`);
     await page.getByRole("heading", { name: "Sign in to Kapacitor" }).waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);

@@ -139,7 +139,9 @@ client-id = "${CLIENT.id}"\nclient-secret = "${CLIENT.secret}"\ndefault-permissi
   await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByRole("link", { name: "db1 is full" }).waitFor();
   const own = (await page.context().cookies()).filter(({ name }) => name.startsWith("kapacitor"));
-  expect(own.map(({ path }) => path).sort()).toEqual([`${prefix}ack`, `${prefix}kapacitor/v1`]);
+  // The session and the marker of the sign-out both belong to the API.
+  const api = `${prefix}kapacitor/v1`;
+  expect(own.map(({ path }) => path).sort()).toEqual([`${prefix}ack`, api, api]);
 
   // A request that is under way at the sign-out gets a 401, and a backtest has no database here.
   const isExpected = (text: string) =>

@@ -566,7 +566,8 @@ async function checkEnds() {
 }
 
 async function checkUsers() {
-  const { users } = await get(A, "/users");
+  // The cluster encrypts itself at some point, and from then on, the list also has a scope.
+  const users = (await get(A, "/users")).users.map(({ scope, ...user }) => user);
   for (const user of expected.users)
     check(
       `user ${user.name}`,

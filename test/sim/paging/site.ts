@@ -294,7 +294,12 @@ function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, confi
     version: { api: "1", build: "1" },
     identity: { names: () => [], clusterId: () => "", serverId: "", hostname: "" },
     subscriptions: { doubled: { isOpen: false }, hasTokens: () => false, spoolFor() {} },
-    settings: { publicUrl: PUBLIC_URL, allowedOrigins: [], allowedHosts: [] },
+    settings: {
+      anonymousAccess: "unrestricted",
+      publicUrl: PUBLIC_URL,
+      allowedOrigins: [],
+      allowedHosts: [],
+    },
   };
 }
 
