@@ -69,7 +69,9 @@ test("a token from the CLI survives a restart, and the operator token does not",
 test("a token in the query is no log filter, and stays out of the log", async () => {
   const member = await start("query");
   const token = mustRun("-url", member.url, "token", "create", "ci", "-permissions", "api").trim();
-  const { body } = await anonymousFetch(`${member.url}/kapacitor/v1/logs?last=100&p=${token}`);
+  const { body } = await anonymousFetch(
+    `${member.url}/kapacitor/v1preview/logs?last=100&p=${token}`,
+  );
   const reader = body.getReader();
   expect(Buffer.from((await reader.read()).value).toString()).toContain("msg=");
   await reader.cancel();
