@@ -27,14 +27,14 @@ const open = new WeakMap<Uses, number>();
 
 function openSession(call: RouteRequest, services: Uses): Response {
   const [last, wanted] = extractLast(call.search);
-  const filter = readLogFilter(wanted);
+  const [filter, tags] = [readLogFilter(wanted), wanted.toString()];
   if ((open.get(services) ?? 0) >= LOG_SESSIONS_MAX) {
     throw new ApiError(503, `too many log sessions, at most ${LOG_SESSIONS_MAX} may be open`);
   }
   const asJson = call.request.headers.get("accept") === "application/json";
   const type = asJson ? "application/json" : "application/logfmt";
   call.keepOpen();
-  return new Response(sessionStream(call, services, { filter, last, asJson }), {
+  return new Response(sessionStream(call, services, { filter, last, asJson, tags }), {
     headers: { "Content-Type": type, [NO_COMPRESSION]: "yes" },
   });
 }
@@ -54,18 +54,20 @@ interface Session {
   readonly filter: LogFilter;
   readonly last: number;
   readonly asJson: boolean;
+  /** The filters as text, for the log. */
+  readonly tags: string;
 }
 
 function sessionStream(
   call: RouteRequest,
   services: Uses,
-  { filter, last, asJson }: Session,
+  { filter, last, asJson, tags }: Session,
 ): ReadableStream {
   const log = services.log.with({
     service: "sessions",
     id: uuid4(services.random),
     "content-type": asJson ? "application/json" : "application/logfmt",
-    tags: call.search.toString(),
+    tags,
   });
   const encoder = new TextEncoder();
   const print = (entry: TimedEntry) =>
