@@ -180,6 +180,7 @@ $ curl "http://localhost:9092/write?db=telegraf&rp=autogen" --data-binary 'disk,
 $ kapacitor define silent-host -tick hosts.tick
 $ kapacitor enable silent-host
 $ curl "http://localhost:9092/write?db=telegraf&rp=autogen" --data-binary 'hosts v=1'
+$ kapacitor user add eva -admin
 $ kapacitor backup kapacitor.backup
 $ kapacitor backtest cpu.tick -data cpu.srpl -case | tee x.case > alerts/tasks/cpu.case
 \`\`\`

@@ -32,9 +32,8 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/test": "is what runs this",
   "./scripts/test --quick": "runs a part of what ./scripts/test does",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
-  "docker exec CONTAINER kapacitor backup /var/lib/kapacitor/kapacitor.backup":
-    "needs Docker Engine",
-  "docker compose exec kapacitor-1 kapacitorctl member remove ID": "needs Docker Engine",
+  "docker exec CONTAINER kapacitor sign-in": "needs Docker Engine",
+  "docker compose exec kapacitor-1 kapacitor sign-in": "needs Docker Engine",
   "docker run -p 9092:9092 -v kapacitor:/var/lib/kapacitor kapacitor":
     "wants an engine that may make control groups; test/packages/hosts.test.ts runs the image's root",
   "kapacitor backtest cpu.tick -since 24h":

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { UNCHECKED } from "#http/middleware/access.ts";
 import { fromOpsgenie } from "#http/pagers/pager-bodies.ts";
 import { resolutions } from "#http/resources/resolutions.ts";
 import {
@@ -181,7 +182,10 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     const resolve = (severity, user) =>
       site.call(({ clock, cluster, tasks }) =>
         resolutions[0].handler(
-          { body: { user, alerts: [{ topic: ALERT.topic, event: at(severity).id }] } },
+          {
+            user: UNCHECKED,
+            body: { user, alerts: [{ topic: ALERT.topic, event: at(severity).id }] },
+          },
           { ...cluster, ...tasks, clock, settings: {}, actions: { record() {} } },
         ),
       );

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, INFO, OK } from "#alert/level.ts";
+import { UNCHECKED } from "#http/middleware/access.ts";
 import { resolutions } from "#http/resources/resolutions.ts";
 import { repeats } from "#test/support/tier.ts";
 import { DBRP } from "../histories/definitions.ts";
@@ -46,7 +47,7 @@ const end = (site: Site) =>
   site.call(({ clock, cluster, tasks }) =>
     resolutions[0]
       .handler(
-        { body: { alerts: [{ topic: "web", event: "a" }] } },
+        { user: UNCHECKED, body: { alerts: [{ topic: "web", event: "a" }] } },
         { ...cluster, ...tasks, actions: cluster.history.actions, clock, settings: {} },
       )
       .catch(({ message }) => message),
