@@ -24,7 +24,7 @@ const hasException = (plan: Plan): boolean => exceptionsOf(plan).length > 0;
 
 test.each(
   repeats([
-    ["no member gets every point on time", laggingPlan(7011, 3)],
+    ["no member gets every point on time", laggingPlan(7002, 3)],
     ["every member has lost points, and one loses more", ORDER_PLANS.outage(7011, 2)],
     ["every member has lost points, and one loses more", ORDER_PLANS.outage(300033, 3)],
     ["a member loses points while it is cut off from the others", ORDER_PLANS.clocks(110013, 2)],

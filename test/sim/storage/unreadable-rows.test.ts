@@ -128,7 +128,7 @@ test("a member gets an unreadable definition back from the others", async () => 
 });
 
 test("the health alert for unreadable data survives a restart, until a user resolves it", async () => {
-  using night = await damaged(1, named(/^marks/));
+  using night = await damaged(1, named(/^shared_records\/mark\//));
   const { site, member } = night;
   await restart(site, [member]);
   await keepFiring(site, 400);
