@@ -21,7 +21,7 @@ const byTest = (title: string, ...replacement: Replacement): Bug => ({
 export const HANDOVER_BUGS: Readonly<Record<string, Bug>> = {
   "handover-of-other-fields": bySeed(1, 2, RING, "own.keepsSameFields(theirs) && ", ""),
   "handover-of-packed-rows": bySeed(1, 8, RING, "return own === theirs;", "return true;"),
-  "handover-loses-series": bySeed(1, 2, RING, "this.#extras = old.#extras?.slice();", ""),
+  "handover-loses-series": bySeed(1, 3, RING, "this.#extras = old.#extras?.slice();", ""),
   "handover-of-other-segments": bySeed(1, 6, LOG, " || !stored.every(isOwn)", ""),
   "handover-is-not-counted": bySeed(3, 1, WINDOW, "held.add(queue.size);", ""),
   "handover-skips-needed-segments": bySeed(1, 1, READER, " || hasItems(known, wanted)", ""),
