@@ -248,6 +248,16 @@ describe.each([
     expect(sender.levels).toBe("WARNING OK WARNING");
   });
 
+  test("differs from another late failure, which fires although an earlier one was stamped before it", async () => {
+    const sender = new Sender(alert("", HIGH, groups));
+    for (const _ of [1, 2, 3]) {
+      await sender.report(40, 2);
+      await sender.write(97, [sender.nowS - 95]);
+    }
+    await sender.report(40, 1);
+    expect(sender.levels).toBe("CRITICAL OK CRITICAL OK CRITICAL OK");
+  });
+
   test("is an event of its own with .noRecoveries()", async () => {
     const sender = await resolved(".noRecoveries()");
     await sender.write(86, [NOW_S + 295]);
