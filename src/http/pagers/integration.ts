@@ -18,7 +18,7 @@ export function integrationOf(
 ): Integration {
   const key = typeof given === "string" ? given.trim() : "";
   if (key === "") throw unauthorized(`the integration key is missing; send it in ${where}`);
-  const holder = users.tokens.verify(key);
+  const holder = users?.tokens.verify(key);
   const isIntegration =
     typeof holder === "object" && holder.permissions.some(isIntegrationPermission);
   // Senders need no credentials by default, so any other key only keeps their alerts apart.

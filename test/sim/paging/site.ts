@@ -294,7 +294,6 @@ function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, confi
     version: { api: "1", build: "1" },
     identity: { names: () => [], clusterId: () => "", serverId: "", hostname: "" },
     subscriptions: { doubled: { isOpen: false }, hasTokens: () => false, spoolFor() {} },
-    users: { tokens: { verify() {} } },
     settings: {
       anonymousAccess: "unrestricted",
       publicUrl: PUBLIC_URL,
