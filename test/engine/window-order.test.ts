@@ -1,4 +1,4 @@
-/** An old point takes its place in a window, or is set aside. */
+/** A window counts a late point, skips a backfill, and puts the points of a gap in their place. */
 
 import { describe, expect, test } from "bun:test";
 import { ASIDE_POINTS_MAX, ORDERED_SERIES_MAX } from "#engine/limits.ts";
@@ -19,43 +19,86 @@ const countsOf = ({ results }) =>
   results.map(({ ms, text }) => `${ms / 1_000 - NOW_S}:${/count=(\d+)/.exec(text)[1]}`);
 
 test.each(["", "|median('v')"])(
-  "a late point leaves a sliding window on time, also after a restart (%s)",
+  "a point that fills a gap leaves a sliding window on time, also after a restart (%s)",
   async (nodes) => {
-    const script = `${source("m")}|window().period(40s).every(10s)${nodes}`;
+    const script = `${source("m")}|window().period(60s).every(10s)${nodes}`;
     const [late, punctual] = [new Server(script), new Server(script)];
     const lineAt = (s) => line("m", "a", s, NOW_S + s);
-    for (const s of [0, 10, 20, 23, 25, 30]) await punctual.write(lineAt(s));
-    for (const s of [0, 10, 20, 25, 23]) await late.write(lineAt(s));
+    for (const s of [0, 10, 20, 30, 40, 50]) await punctual.write(lineAt(s));
+    for (const s of [0, 10, 50, 30]) await late.write(lineAt(s));
     await late.restart();
-    await late.write(lineAt(30));
+    for (const s of [40, 20]) await late.write(lineAt(s));
     for (const server of [late, punctual])
-      for (const s of range(40, 5)) await server.write(lineAt(s));
-    expect(late.results).toEqual(punctual.results);
+      for (const s of range(60, 7)) await server.write(lineAt(s));
+    expect(late.results.slice(-7)).toEqual(punctual.results.slice(-7));
   },
 );
 
-test("late points of several series keep their tags and fields in a window", async () => {
+test("points of several series that fill a gap keep their tags and fields in a window", async () => {
   const server = new Server(
-    "stream|from().measurement('m')|window().period(1m).every(1m)|trickle()",
+    "stream|from().measurement('m')|window().period(1m).every(10s).align()|trickle()",
   );
   const points = [
     ["a", 1, 0],
-    ["b", '"text"', 10],
-    ["a", 4, 30],
-    ["b", 5, 40],
-    ["b", 3, 20],
-    ["a", 0, 5],
-    ["a", 9, 60],
+    ["b", '"text"', 1],
+    ["a", 4, 40],
+    ["b", 5, 41],
+    ["b", 3, 30],
+    ["a", 0, 20],
+    ["a", 9, 50],
   ];
   for (const [host, v, s] of points) await server.write(line("m", host, v, NOW_S + s));
-  expect(server.texts().map((text) => /v=(\w+)/.exec(text)[1])).toEqual([
-    "1",
-    "0",
-    "text",
-    "3",
-    "4",
-    "5",
-  ]);
+  const values = server.texts().map((text) => /v=(\w+)/.exec(text)[1]);
+  expect(values.slice(-6)).toEqual(["1", "text", "0", "3", "4", "5"]);
+});
+
+describe.each([
+  ["a sliding", "period(30s).every(10s).align()"],
+  ["a tumbling", "period(30s).every(30s).align()"],
+])("in %s window", (_, window) => {
+  const script = `${source("m")}|window().${window}|count('v')`;
+  const highest = (server) => Math.max(...countsOf(server).map((one) => one.split(":")[1]));
+
+  test.each([5, 25, 95, 1_800])(
+    "a second sender of the series that is always %d s behind counts in full",
+    async (behindS) => {
+      const server = new Server(script);
+      for (let i = 0; i < 18; i++) {
+        await write(server, [nowS(server)]);
+        await server.write(line("m", "a", 2, nowS(server) - behindS));
+      }
+      expect(countsOf(server).slice(-3).join(" ")).toMatch(/^\d+:6 \d+:6 \d+:6$/);
+    },
+  );
+
+  test.each([45, 600])("a burst of events that are stamped %d s back counts", async (backS) => {
+    const server = new Server(script);
+    await report(server, 6);
+    await write(server, range(nowS(server) - backS, 20, 0.5).map(Math.floor));
+    await report(server, 6);
+    expect(highest(server)).toBe(23);
+  });
+
+  test("a few late events count although they fall into a pause of their series", async () => {
+    const server = new Server(script);
+    await report(server, 1);
+    await server.write("", 590);
+    await report(server, 1);
+    await write(server, range(nowS(server) - 100, 10, 1));
+    await report(server, 12);
+    expect(highest(server)).toBe(13);
+  });
+
+  test("a backfill does not count when it gets close to the present", async () => {
+    const server = new Server(script);
+    await report(server, 3);
+    for (let s = NOW_S - 7_200; s < NOW_S; s += 1_200) {
+      await write(server, range(s, 120));
+      await report(server, 1);
+    }
+    await report(server, 6);
+    expect(highest(server)).toBe(3);
+  });
 });
 
 describe.each([
@@ -64,7 +107,7 @@ describe.each([
 ])("in %s tumbling window", (_, nodes) => {
   const script = source("m") + nodes;
 
-  test("the points that are set aside are limited, count toward the task, and are logged when they go", async () => {
+  test("the points that are set aside are limited, count toward the task, and are logged", async () => {
     const server = new Server(script);
     await report(server, 1);
     const before = server.buffered;
@@ -76,7 +119,7 @@ describe.each([
     expect(countsOf(server)).toEqual(["30:3"]);
     expect(server.buffered).toBeLessThanOrEqual(before + 3);
     expect(
-      server.site.log.filter(({ message }) => message.includes("skipped old points")),
+      server.site.log.filter(({ message }) => message.includes("points of a backfill")),
     ).toHaveLength(1);
   });
 

@@ -1,11 +1,14 @@
 /**
  * Decides what a window does with each class of point (time/series-mark.ts).
  *
- * An old point takes its place by time, or is set aside if the window has passed it. The series' next
- * current point discards what was set aside, and a clock step starts the window again from it. Points
- * that fill a gap in the window's input are kept instead, and get windows of their own.
+ * A late point counts where it arrives, as in InfluxData Kapacitor, and a backfill does not count. A
+ * point that fills a gap in the window's input takes its place by time, or gets a window of its own.
+ *
+ * The points that the window has passed are also set aside. The series' next current point discards
+ * them, and a clock step starts the window again from them.
  */
 
+import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import { compareTime } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
@@ -14,20 +17,21 @@ import { ASIDE_POINTS_MAX, OLD_POINT_HOLD_MS, OLD_POINTS_LOG_MS } from "../limit
 import type { NodeContext } from "../node.ts";
 import { detached } from "../points/series-lines.ts";
 import { seriesIdOf } from "../replication/series-tallies.ts";
-import { savedNumber, savedTuple } from "../snapshots/snapshot.ts";
-import { GroupMarks } from "../time/series-marks.ts";
+import { savedList, savedNumber } from "../snapshots/snapshot.ts";
+import { GroupMarks, type SeriesMarks } from "../time/series-marks.ts";
 
 export interface OrderedWindow {
-  /** Adds a point, and emits the window if it is due. An old point takes its place by time. */
-  add(group: Group, point: Point, isOld: boolean): void;
-  /** True if no window that is still to be emitted includes the point, even `graceMs` before its start. */
-  hasPassed(group: Group, point: Point, graceMs: number): boolean;
-  /** The period of a tumbling window. It also takes the points that have just missed the one before. */
-  readonly graceMs?: number;
+  /** Adds a point, and emits the window if it is due. */
+  add(group: Group, point: Point, byTime: boolean): void;
+  /** True if no window that is still to be emitted includes the point. */
+  hasPassed(group: Group, point: Point): boolean;
   /** Discards the group's window. The next one is full, and does not begin before `first`. */
   restart?(group: Group, first: Point): void;
-  /** Emits the full windows of these sorted points that end by `untilMs`, apart from the group's own. */
-  emitApart?(group: Group, points: readonly Point[], untilMs: number): void;
+  /**
+   * Emits the full windows of these sorted points that end by `untilMs`, apart from the group's own.
+   * Returns false if there is none.
+   */
+  emitApart?(group: Group, points: readonly Point[], untilMs: number): boolean;
 }
 
 class Aside {
@@ -37,6 +41,12 @@ class Aside {
   /** The last period for which the window had no input. */
   gapFromMs = 0;
   gapToMs = 0;
+  /** When that gap was recorded, in monotonic ms. */
+  gapSeenMs = Number.NEGATIVE_INFINITY;
+  /** When the last point of a backfill arrived, in monotonic ms. */
+  backfillMs = Number.NEGATIVE_INFINITY;
+  /** True if the window has got a point that it had passed since its last result. */
+  hasLatePoint = false;
 
   isInGap({ timeMs }: Point): boolean {
     return this.gapFromMs <= timeMs && timeMs < this.gapToMs;
@@ -57,17 +67,19 @@ export class WindowOrder {
     this.#aside = context.groupState({
       isDisposable: true,
       release: ({ points }) => context.buffered.release(points.length),
-      save: ({ gapFromMs, gapToMs, points }, out) => [
+      save: ({ gapFromMs, gapToMs, points, hasLatePoint }, out) => [
         gapFromMs,
         gapToMs,
         points.map((one) => out.point(one)),
+        Number(hasLatePoint),
       ],
       load: (saved, _group, from) => {
-        const [gapFromMs, gapToMs, points] = savedTuple(saved, 3);
+        const [gapFromMs, gapToMs, points, hasLatePoint] = savedList(saved);
         const aside = new Aside();
         aside.lastMs = marks.now.monoMs;
         aside.gapFromMs = savedNumber(gapFromMs);
         aside.gapToMs = savedNumber(gapToMs);
+        aside.hasLatePoint = hasLatePoint === 1;
         from.points(points, (point) => this.#keep(aside, point));
         return aside;
       },
@@ -90,23 +102,34 @@ export class WindowOrder {
     }
     const { newestMs, oldSinceMs } = mark;
     const kind = mark.record(point.timeMs, this.#marks.now);
-    if (kind === "old" && this.#hasPassed(group, point)) {
-      this.#setAside(group, point);
+    if (kind === "old") {
+      this.#old(group, point, newestMs);
       return;
     }
-    if (kind === "clock step") this.#stepBack(group, point, !marks.havePassed(newestMs));
-    else if (kind !== "old" && this.#aside.size > 0) {
+    if (kind === "clock step") this.#stepBack(group, point, newestMs, marks);
+    else if (this.#aside.size > 0) {
       if (oldSinceMs === undefined) this.#fillGap(group, mark.intervalMs);
       else this.#discard(group);
     }
-    window.add(group, point, kind === "old");
+    window.add(group, point, false);
   }
 
-  /** Call it when a point has skipped more than a whole window. */
+  /** Call it for each result. Returns true for the first one with a point from before its start. */
+  takeLate(group: Group): boolean {
+    const aside = this.#aside.size === 0 ? undefined : this.#aside.get(group);
+    if (!aside?.hasLatePoint) return false;
+    aside.hasLatePoint = false;
+    return true;
+  }
+
+  /** Call it when a point has skipped a result of the window. */
   recordGap(group: Group, fromMs: number, toMs: number): void {
-    const aside = this.#aside.get(group) ?? this.#aside.set(group, new Aside());
-    aside.gapFromMs = fromMs;
+    const aside = this.#asideOf(group);
+    const { monoMs } = this.#marks.now;
+    // Gaps that follow each other faster than time passes are those of one backlog.
+    if (monoMs - aside.gapSeenMs >= toMs - fromMs) aside.gapFromMs = fromMs;
     aside.gapToMs = toMs;
+    aside.gapSeenMs = monoMs;
   }
 
   delete(group: Group): void {
@@ -114,13 +137,31 @@ export class WindowOrder {
     this.#aside.discard(group);
   }
 
-  #hasPassed(group: Group, point: Point): boolean {
-    const graceMs = this.#aside.get(group)?.isInGap(point) ? 0 : (this.#window.graceMs ?? 0);
-    return this.#window.hasPassed(group, point, graceMs);
+  #asideOf(group: Group): Aside {
+    return this.#aside.get(group) ?? this.#aside.set(group, new Aside());
   }
 
-  #setAside(group: Group, point: Point): void {
-    const aside = this.#aside.get(group) ?? this.#aside.set(group, new Aside());
+  #old(group: Group, point: Point, newestMs: number): void {
+    const isInGap = this.#aside.get(group)?.isInGap(point) === true;
+    if (!this.#window.hasPassed(group, point)) {
+      this.#window.add(group, point, isInGap);
+      return;
+    }
+    const aside = this.#asideOf(group);
+    this.#setAside(aside, point);
+    if (isInGap) return;
+    // A backfill remains one when it gets close to the present.
+    if (newestMs - point.timeMs >= OVERDUE_AGE_MAX_MS) aside.backfillMs = aside.lastMs;
+    if (aside.lastMs - aside.backfillMs < OLD_POINT_HOLD_MS) this.#logBackfill(group);
+    else this.#addLate(group, aside, point);
+  }
+
+  #addLate(group: Group, aside: Aside, point: Point): void {
+    aside.hasLatePoint = true;
+    this.#window.add(group, point, false);
+  }
+
+  #setAside(aside: Aside, point: Point): void {
     // A hole would give a false count or sum, so the earliest points go.
     if (aside.points.length >= ASIDE_POINTS_MAX)
       this.#context.buffered.release(aside.points.splice(0, ASIDE_POINTS_MAX / 2).length);
@@ -141,12 +182,14 @@ export class WindowOrder {
   }
 
   /** If other series have gone on, the point's series counts as a slower one of the group. */
-  #stepBack(group: Group, point: Point, isWholeGroup: boolean): void {
+  #stepBack(group: Group, point: Point, fromMs: number, marks: SeriesMarks): void {
     const window = this.#window;
-    const restarts = isWholeGroup && this.#hasPassed(group, point);
+    const restarts = window.restart && !marks.havePassed(fromMs) && window.hasPassed(group, point);
     const id = seriesIdOf(point.series);
+    const wasSkipped = ({ series, timeMs }: Point): boolean =>
+      seriesIdOf(series) === id && fromMs - timeMs >= OVERDUE_AGE_MAX_MS;
     const points = this.#take(this.#aside.get(group)).filter(
-      ({ series, timeMs }) => timeMs <= point.timeMs && (restarts || seriesIdOf(series) === id),
+      (one) => one.timeMs <= point.timeMs && (restarts || wasSkipped(one)),
     );
     if (restarts) window.restart?.(group, points[0] ?? point);
     for (const one of points) window.add(group, one, false);
@@ -158,15 +201,14 @@ export class WindowOrder {
     const { points } = aside;
     // A join would take a window of the past for one that its other inputs lack.
     aside.points = this.#context.out.feedsMerge ? [] : points.filter((one) => aside.isInGap(one));
-    const count = points.length - aside.points.length;
-    this.#context.buffered.release(count);
+    this.#context.buffered.release(points.length - aside.points.length);
+  }
+
+  #logBackfill(group: Group): void {
     const { monoMs } = this.#marks.now;
-    if (count === 0 || monoMs - this.#loggedMs < OLD_POINTS_LOG_MS) return;
+    if (monoMs - this.#loggedMs < OLD_POINTS_LOG_MS) return;
     this.#loggedMs = monoMs;
-    this.#context.log("info", "a window has skipped old points", {
-      group: group.id,
-      points: count,
-    });
+    this.#context.log("info", "a window skips the points of a backfill", { group: group.id });
   }
 
   /** A backlog can come in many writes, so this waits until no more of it arrives. */
@@ -176,6 +218,9 @@ export class WindowOrder {
     this.#discard(group);
     const points = this.#take(aside);
     const last = points.at(-1);
-    if (last !== undefined) this.#window.emitApart?.(group, points, last.timeMs + intervalMs);
+    if (last === undefined || this.#window.emitApart?.(group, points, last.timeMs + intervalMs))
+      return;
+    // Rare events leave gaps too, and a few late ones fill no window.
+    for (const point of points) this.#addLate(group, aside, point);
   }
 }

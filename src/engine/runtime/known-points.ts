@@ -67,7 +67,7 @@ export class KnownPoints {
         earlier ??= new Map();
         earlier.set(written, this.#printsSince(written, point.timeMs));
       }
-      const original = earlier?.get(written)?.get(print);
+      const original = written.hasEqualEvents ? undefined : earlier?.get(written)?.get(print);
       if (original !== undefined) {
         copies ??= new Map();
         copies.set(i, original);
