@@ -144,6 +144,14 @@ const DATA = {
       (host) =>
         `temp,rack=1,host=${host},sensor=cpu temp=${(h.isBad && host === "a") || h.chance(0.02) ? h.between(82, 90) : h.between(45, 70)}`,
     ),
+  "opentelemetry-errors": (h) =>
+    [
+      [200, h.poisson(100)],
+      [500, h.poisson(h.isBad ? 30 : h.isDown ? 10 : 0.5)],
+    ].map(
+      ([code, n]) =>
+        `http_server_request_duration_seconds_count,job=a,instance=a,http_response_status_code=${code} value=${h.count(code, n)}`,
+    ),
   "per-host": disk,
   ping: (h) =>
     `ping,host=a,url=b result_code=${h.isDown ? "1i,percent_packet_loss=100" : "0i,percent_packet_loss=0"}`,
@@ -160,6 +168,15 @@ const DATA = {
   "systemd-unit": (h) =>
     `systemd_units,host=a,name=u,${h.isDown ? "active=activating,sub=auto-restart" : "active=active,sub=running"} active_code=0i`,
   "target-down": (h) => `up,job=node,instance=a value=${h.isDown ? 0 : 1}`,
+  // The four queries return this week's orders, and those of the three weeks before.
+  "time-of-week": (h) =>
+    [0, 1, 2, 3].map((query) => {
+      const isLow = query === 0 ? h.isBad : query === 1 && h.every(DAY, 5 * HOUR);
+      const n = h.poisson(h.t % DAY < 7 * HOUR ? 6 : isLow ? 60 : 300);
+      return { ...row("orders", { region: "eu" }, { n }), query };
+    }),
+  "time-of-week-prometheus": (h) =>
+    row("prometheus", { job: "a" }, { value: h.isBad ? 0.2 : h.between(0.7, 1.4) }),
   website: (h) =>
     `http_response,host=a,server=s result_code=0i,http_response_code=${h.isDown ? 502 : 200}i`,
   // The night has few orders, and most minutes have none.
@@ -173,19 +190,18 @@ const RECIPES = readdirSync("docs/recipes").flatMap((file) => /^(.*)\.tick$/.exe
 
 async function play(name, seed, badFrom) {
   const script = readFileSync(`docs/recipes/${name}.tick`, "utf8");
-  const isBatch = /^batch$/m.test(script);
+  const isBatch = /^(var \w+ = )?batch$/m.test(script);
   const host = new Host(seed);
   const lines = isBatch ? [] : [`@from ${/^dbrp "(.*)"\."(.*)"/m.exec(script).slice(1).join(" ")}`];
   const step = isBatch ? MINUTE : 10;
   for (host.t = step; host.t < badFrom + 3 * HOUR; host.t += step) {
     host.isBad = host.t >= badFrom;
-    const time = new Date(host.t * 1000).toISOString();
     if (name === "silent-host") lines.push(`@advance ${step}s`);
     for (const one of [DATA[name](host)].flat()) {
-      const { fields, ...series } = isBatch ? one : {};
-      lines.push(
-        isBatch ? JSON.stringify({ ...series, points: [{ fields, time }] }) : `${one} ${host.t}s`,
-      );
+      const { fields, query = 0, ...series } = isBatch ? one : {};
+      const time = new Date((host.t - query * 7 * DAY) * 1000).toISOString();
+      if (!isBatch) lines.push(`${one} ${host.t}s`);
+      else lines.push(`@query ${query}`, JSON.stringify({ ...series, points: [{ fields, time }] }));
     }
   }
   const text = `-- task --\n${script}.topic('t')\n-- files --\ndb1.yml {"full": 98}\n-- ${isBatch ? "batch" : "in"} --\n${lines.join("\n")}\n-- events --\n-- errors --\n`;
@@ -209,3 +225,31 @@ for (const seed of repeats([1, 2, 3]))
       expect(events.filter(({ level }) => level === "OK")).toEqual([]);
     },
   );
+
+test.each(RECIPES.filter((name) => name !== "silent-host"))(
+  "%s neither fires nor recovers when its data stops, at any point of its case",
+  async (name) => {
+    const { sections } = parseCase(readFileSync(`docs/recipes/${name}.case`, "utf8"));
+    const section = sections.has("batch") ? "batch" : "in";
+    const script = readFileSync(`docs/recipes/${name}.tick`, "utf8");
+    const eventsOf = async (lines) => {
+      const text = `-- task --\n${script}.topic('t')\n-- files --\ndb1.yml {"full": 98}\n-- ${section} --\n${lines.join("\n")}\n@running\n-- events --\n`;
+      const result = await runCase(parseCase(text), { ...offlineDeps(), pathOf: (path) => path });
+      return result.get("events");
+    };
+    const emptyResults = ["02", "03"].map(
+      (day) => `{"answered":true,"tmax":"1970-02-${day}T00:00:00Z"}`,
+    );
+    const silence = section === "batch" ? emptyResults : ["@advance 48h"];
+    const lines = sections
+      .get(section)
+      .trim()
+      .split("\n")
+      .filter((line) => line !== "@running");
+    expect(await eventsOf(lines)).toMatch(/WARNING|CRITICAL/);
+    for (let count = 1; count <= lines.length; count++) {
+      const before = lines.slice(0, count);
+      expect(await eventsOf([...before, ...silence])).toBe(await eventsOf(before));
+    }
+  },
+);

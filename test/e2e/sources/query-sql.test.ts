@@ -292,6 +292,9 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
     test("the recipe's backtest and recording bind each period, and find the same alert", async () => {
       await clear();
       await fail("backup", "2020-01-01 00:10:30");
+      await server.admin(
+        "INSERT INTO jobs (name, status, finished_at) VALUES ('backup', 'done', '2020-01-01 00:40:00')",
+      );
       const recipe = readFileSync("docs/recipes/failed-job.tick", "utf8").replace(
         ".tags(",
         ".database('app').tags(",

@@ -112,5 +112,9 @@ test("with host or instance, only the recipes that combine hosts are rejected", 
   const rejected = readdirSync("docs/recipes")
     .filter((name) => name.endsWith(".tick"))
     .filter((name) => errorWithEither(readFileSync(`docs/recipes/${name}`, "utf8")));
-  expect(rejected.sort()).toEqual(["one-per-rack.tick", "yesterday.tick"]);
+  expect(rejected.sort()).toEqual([
+    "one-per-rack.tick",
+    "opentelemetry-errors.tick",
+    "yesterday.tick",
+  ]);
 });
