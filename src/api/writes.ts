@@ -79,6 +79,20 @@ export const endpoints = {
   },
   "POST /api/v1/write": { id: "remoteWrite", ...POINT_WRITE, ...remoteWrite },
   "POST /api/v1/prom/write": { id: "remoteWriteInflux", ...POINT_WRITE, ...remoteWrite },
+  "POST /v1/metrics": {
+    id: "exportMetrics",
+    ...POINT_WRITE,
+    summary: "Receives OpenTelemetry's metrics over OTLP. Each metric becomes a measurement.",
+    query: remoteWrite.query,
+    body: string(
+      "An `ExportMetricsServiceRequest`, as protobuf or JSON, and optionally gzipped. The response has the same encoding, and counts the data points that were rejected.",
+    ),
+    consumes: "application/x-protobuf",
+    produces: ["application/x-protobuf", "application/json"],
+    status: 200,
+    errors: [400, 401, 413, 415, 503],
+    error: named("OtlpStatus", { message: string() }),
+  },
   "POST /api/v2/alerts": {
     id: "postAlerts",
     access: "post_alerts",

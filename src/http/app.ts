@@ -28,6 +28,7 @@ import { CsrfGuard } from "./middleware/csrf.ts";
 import { ForwardedPeer } from "./middleware/forwarded.ts";
 import { HostCheck } from "./middleware/host-check.ts";
 import { loggedUrl } from "./middleware/logged-url.ts";
+import { isOtlpPath, otlpErrorResponse } from "./middleware/otlp-responses.ts";
 import { PAGE_HEADER } from "./middleware/page-session.ts";
 import { pathPrefixOf, withoutPrefix } from "./middleware/path-prefix.ts";
 import {
@@ -40,6 +41,7 @@ import {
 import { ResponseStreamer, wireBytes } from "./middleware/response-streaming.ts";
 import { recordRejection } from "./middleware/write-errors.ts";
 import { pagerAt } from "./pagers/pager-errors.ts";
+import { OTLP_WRITES } from "./resources/otlp-write.ts";
 import { REMOTE_WRITES } from "./resources/prometheus-write.ts";
 import { LINE_WRITES } from "./resources/write.ts";
 import {
@@ -81,7 +83,7 @@ export function createApp(services: HttpServices): App {
   const writeResponse = writeResponseFactory(services);
   const refusal = refusalFactory(services);
   const streamer = new ResponseStreamer(services.clock);
-  const directs = new DirectRoutes({ ...LINE_WRITES, ...REMOTE_WRITES });
+  const directs = new DirectRoutes({ ...LINE_WRITES, ...REMOTE_WRITES, ...OTLP_WRITES });
 
   /**
    * Imported lazily: the router and its resources are a quarter of the code, and many daemons
@@ -164,8 +166,10 @@ export function createApp(services: HttpServices): App {
       } catch (error) {
         if (isUnexpected(error))
           log.error("request failed", { uri: loggedUrl(target.path), err: error });
-        const coded = error instanceof ApiError && belowRoot(target.path) === V2_WRITE;
-        response = errorResponse(coded ? asCoded(error) : reworded(error, alertmanager?.reword));
+        const path = belowRoot(target.path);
+        const coded = error instanceof ApiError && path === V2_WRITE;
+        const shown = coded ? asCoded(error) : reworded(error, alertmanager?.reword);
+        response = isOtlpPath(path) ? otlpErrorResponse(request, shown) : errorResponse(shown);
       }
       counters.count(response.status);
       const isPrepared = response === WRITTEN || response === REFUSED;

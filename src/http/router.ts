@@ -24,6 +24,7 @@ import { auditRequest, isAudited } from "./middleware/audit.ts";
 import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
 import { loggedUrl } from "./middleware/logged-url.ts";
+import { isOtlpPath } from "./middleware/otlp-responses.ts";
 import { editOwned, kindEditedBy } from "./middleware/owned-edits.ts";
 import { recordingRefusal } from "./middleware/refusals.ts";
 import {
@@ -148,9 +149,9 @@ async function admit(request: Request, operation: Operation): Promise<void> {
 /** An unknown path needs credentials too, except with HEAD. */
 async function rejectUnknown(visit: Visit, services: HttpServices): Promise<never> {
   const { method } = visit.request;
-  if (visit.target.path === "/v1/metrics")
+  if (method === "POST" && isOtlpPath(visit.target.path))
     throw unknown(
-      "OTLP is not supported; send OpenTelemetry metrics through Telegraf or the Collector's remote write, as described in docs/data-sources.md#opentelemetry",
+      "this server accepts only OpenTelemetry's metrics; set OTEL_LOGS_EXPORTER and OTEL_TRACES_EXPORTER to none, or send logs and traces elsewhere",
     );
   if (services.settings.authEnabled && method !== "HEAD") {
     visit.user = await checkAccess(visit, { access: method === "GET" ? "read" : "api" }, services);

@@ -156,3 +156,10 @@ export const OUTAGE_PING_MS = 2_000;
 export const OUTAGE_PING_TIMEOUT_MS = 3_000;
 /** Maximum pairs of sender and retention policy whose outages are recognized. */
 export const ORIGINS_MAX = 10_000;
+
+/** Buckets or quantiles of one OTLP data point, each of which becomes a series. */
+export const HISTOGRAM_BUCKETS_MAX = 1_000;
+/** Levels of arrays and maps in an OTLP attribute. */
+export const ATTRIBUTE_DEPTH_MAX = 32;
+/** A resource's attribute is cut to this length in `target_info`. A command line can be very long. */
+export const TARGET_INFO_LENGTH_MAX = 1_000;

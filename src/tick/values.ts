@@ -1,8 +1,8 @@
 /** Helpers for script values: type names for error messages, literals and zero values. */
 
 import { formatTickDuration } from "#lib/duration.ts";
+import { displayFloat } from "#lib/formats/float-text.ts";
 import type { ParamType, Position, TickValue, VarType } from "./environment.ts";
-import { displayFloat } from "./float-text.ts";
 import type { Expression, List, Reference } from "./syntax/ast.ts";
 import { formatExpression } from "./syntax/format.ts";
 

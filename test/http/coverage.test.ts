@@ -83,6 +83,9 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
     [`POST ${path} 401`, "samples, which are no text: prometheus-write.test.ts"],
     [`POST ${path} 503`, "the same"],
   ]),
+  ["POST /v1/metrics 401", "credentials: resources/otlp-write.test.ts"],
+  ["POST /v1/metrics 413", "a body of many megabytes: resources/otlp-write.test.ts"],
+  ["POST /v1/metrics 503", "a full backlog: resources/otlp-write.test.ts"],
 ]);
 
 test.each(routes.map((route) => [nameOf(route), route] as const))(

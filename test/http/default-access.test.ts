@@ -15,6 +15,7 @@ const SENDERS = [
   "POST /api/v3/write_lp",
   "POST /api/v1/write",
   "POST /api/v1/prom/write",
+  "POST /v1/metrics",
   "POST /api/v2/alerts",
   "POST /alerts/webhook",
   "POST /alerts/webhook/:source",

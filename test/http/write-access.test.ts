@@ -39,6 +39,7 @@ const ADMITTED = {
   "POST /api/v3/write_lp": [""],
   "POST /api/v1/write": [""],
   "POST /api/v1/prom/write": [""],
+  "POST /v1/metrics": [""],
   "POST /api/v2/alerts": [""],
   "DELETE /alerts/topics/:topic": [""],
   "POST /alerts/topics/:topic/handlers": ["", { id: "new", ...EXEC }],

@@ -1,10 +1,10 @@
 /** Points, services and printing for tests of lambdas. */
 
+import { plainFloat } from "#lib/formats/float-text.ts";
 import { formatTime } from "#lib/time.ts";
 import { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape } from "#model/shape.ts";
-import { plainFloat } from "#tick/float-text.ts";
 import type { LambdaServices } from "#tick/functions/spec.ts";
 import { compileLambda } from "#tick/lambda/lambda.ts";
 import { Regex } from "#tick/lambda/regex.ts";

@@ -13,7 +13,7 @@ import { TimeSlice } from "#lib/yield.ts";
 import type { WriteHandler } from "../direct-routes.ts";
 import { ApiError, asText, badRequest, errorResponse, overloaded, tooLarge } from "../errors.ts";
 import { WRITE_BODY_BYTES_MAX } from "../limits.ts";
-import { handleWrite } from "../middleware/write-handler.ts";
+import { handleWrite, type WriteTarget } from "../middleware/write-handler.ts";
 import { isTelegraf } from "../middleware/write-sender.ts";
 import { noContent, REFUSED, REFUSED_TEXT } from "../response.ts";
 import { routesUsing } from "../route.ts";
@@ -21,14 +21,17 @@ import type { Services } from "../services.ts";
 
 const route = routesUsing<Services<"subscriptions" | "tasks">>();
 
-/** The database of a remote write that names none. */
-const REMOTE_WRITE_DB = "prometheus";
+/** OTLP has the same default database, so that the same rules work on both. */
+export const metricsTarget: WriteTarget = ({ search }, { settings }) => ({
+  db: search.get("db") || "prometheus",
+  rp: search.get("rp") || settings.defaultRetentionPolicy,
+  precision: "ns",
+});
 
 const V1_MESSAGE = "prometheus.WriteRequest";
 const V2_MESSAGE = "io.prometheus.write.v2.Request";
 
 const receive: WriteHandler = async (call, services) => {
-  const { search } = call;
   const { headers } = call.request;
   const version = versionOf(headers.get("content-type"));
   if (headers.get("content-encoding") !== "snappy") {
@@ -37,11 +40,7 @@ const receive: WriteHandler = async (call, services) => {
   let cursor: WriteRequestCursor | undefined;
   const write = async (): Promise<Response> => {
     const outcome = await handleWrite(call, services, {
-      target: () => ({
-        db: search.get("db") || REMOTE_WRITE_DB,
-        rp: search.get("rp") || services.settings.defaultRetentionPolicy,
-        precision: "ns",
-      }),
+      target: metricsTarget,
       async read(_call, sent) {
         const message = await decompress(sent, new TimeSlice(services.clock));
         return {

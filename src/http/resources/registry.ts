@@ -31,6 +31,7 @@ import { oidc } from "./oidc.ts";
 import { oncall } from "./oncall.ts";
 import { oncallReport } from "./oncall-report.ts";
 import { openapi } from "./openapi.ts";
+import { otlpWrite } from "./otlp-write.ts";
 import { pagerApis } from "./pager-apis.ts";
 import { people } from "./people.ts";
 import { ping } from "./ping.ts";
@@ -101,6 +102,7 @@ const listed = {
   prometheusNames,
   prometheusRules,
   prometheusWrite,
+  otlpWrite,
   recordings,
   replays,
   rotas,

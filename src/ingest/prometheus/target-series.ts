@@ -6,11 +6,14 @@
  * series.
  */
 
+import type { PointReading } from "#model/line-protocol/point-cursor.ts";
 import {
   keyOfTags,
   type StructuredPoint,
   StructuredSeries,
 } from "#model/line-protocol/structured-points.ts";
+import type { Point } from "#model/point.ts";
+import type { SeriesEntry } from "#model/series-table.ts";
 import { internShape } from "#model/shape.ts";
 import { SERIES_NAMES_MAX } from "../limits.ts";
 import type { Metric } from "./text-format.ts";
@@ -18,6 +21,21 @@ import type { Metric } from "./text-format.ts";
 /** The single field of every metric. */
 export const METRIC_FIELDS = ["value"] as const;
 const SHAPE = internShape(METRIC_FIELDS, ["float"]);
+
+/** Appends a sample to `points` if a rule reads it. NaN marks a stale series, and is skipped. */
+export function addSample(
+  { series, measurement }: SeriesEntry,
+  value: number,
+  timeMs: number,
+  reading: PointReading,
+  points: Point[],
+): void {
+  if (Number.isNaN(value)) return;
+  measurement.count.points++;
+  const isWanted = reading.wants(series) !== false;
+  measurement.fields = measurement.fields.take(SHAPE, [value], isWanted);
+  if (isWanted) points.push(measurement.fields.point(series, timeMs, 0));
+}
 
 export class SharedTexts {
   readonly #texts = new Map<string, string>();

@@ -16,13 +16,11 @@ import type { PointCursor, PointReading } from "#model/line-protocol/point-curso
 import { checkKey, isTime, keyOfTags } from "#model/line-protocol/structured-points.ts";
 import type { Point } from "#model/point.ts";
 import type { ParsedKey, SeriesEntry } from "#model/series-table.ts";
-import { internShape } from "#model/shape.ts";
 import { KAFKA_MESSAGE_BYTES_MAX } from "../limits.ts";
 import { SymbolLabels } from "./symbol-labels.ts";
-import { METRIC_FIELDS } from "./target-series.ts";
+import { addSample, METRIC_FIELDS } from "./target-series.ts";
 
 const NAME = "__name__";
-const SHAPE = internShape(METRIC_FIELDS, ["float"]);
 const LENGTH_DELIMITED: WireType = 2;
 
 /** Protobuf field numbers within a series, by protocol version. */
@@ -186,13 +184,9 @@ export class WriteRequestCursor implements PointCursor {
     return known ?? space.addForeign(view, at, length, keyIn(view, at, length));
   }
 
-  #take({ series, measurement }: SeriesEntry, value: number, timeMs: number): void {
+  #take(entry: SeriesEntry, value: number, timeMs: number): void {
     this.lines++;
-    if (Number.isNaN(value)) return;
-    measurement.count.points++;
-    const isWanted = this.#reading.wants(series) !== false;
-    measurement.fields = measurement.fields.take(SHAPE, [value], isWanted);
-    if (isWanted) this.points.push(measurement.fields.point(series, timeMs, 0));
+    addSample(entry, value, timeMs, this.#reading, this.points);
   }
 
   #refuse(problem: string): void {

@@ -1,9 +1,9 @@
 /** Type conversion functions. Their error messages match those of Go's number parsers. */
 
 import { formatTickDuration, parseInfluxDuration } from "#lib/duration.ts";
+import { displayFloat, plainFloat } from "#lib/formats/float-text.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";
 import { fromFloat, type Int64, mul, parseInt64, toFloat } from "#lib/int64.ts";
-import { displayFloat, plainFloat } from "../float-text.ts";
 import { type FunctionSpec, signature } from "./spec.ts";
 
 const TRUE_WORDS: ReadonlySet<string> = new Set(["1", "t", "T", "TRUE", "true", "True"]);

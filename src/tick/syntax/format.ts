@@ -7,7 +7,7 @@
  */
 
 import { tickReference, tickString } from "#domain/languages/tick-text.ts";
-import { plainFloat } from "../float-text.ts";
+import { plainFloat } from "#lib/formats/float-text.ts";
 import type {
   Binary,
   Call,

@@ -124,6 +124,7 @@ test("only reads and data are exempt", () => {
     "POST /scripts/format",
     "POST /scripts/recipients",
     "POST /scripts/vet",
+    "POST /v1/metrics",
     "POST /v2/alerts",
     "POST /v2/alerts/:alias/acknowledge",
     "POST /v2/alerts/:alias/close",

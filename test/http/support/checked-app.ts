@@ -16,7 +16,8 @@ export function createApp(services: HttpServices): App {
       const { path } = requestPath(request.url);
       const operations = operationsAt(request.method, path);
       const isJson = status >= 400 || operations.every(({ produces }) => produces === undefined);
-      if (operations.length === 0 || status === 301 || !isJson) return response;
+      const isProtobuf = headers.get("Content-Type") === "application/x-protobuf";
+      if (operations.length === 0 || status === 301 || !isJson || isProtobuf) return response;
       const bytes = await response.clone().bytes();
       const isGzipped = bytes.length > 0 && headers.get("Content-Encoding") === "gzip";
       const text = new TextDecoder().decode(isGzipped ? Bun.gunzipSync(bytes) : bytes);
