@@ -235,3 +235,8 @@ export const CUT_OFF_MS_MAX = 21_600_000;
 
 /** `doctor` reports a request that has had no response for this long. */
 export const HANGING_MS = 10_000;
+
+/** The pause between two polls of PagerDuty's acknowledgements. */
+export const PAGERDUTY_POLL_MS = 10_000;
+/** PagerDuty processes events in the background, so its REST API can lack one for this long. */
+export const PAGERDUTY_LAG_MS = 60_000;

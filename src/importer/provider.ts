@@ -69,7 +69,11 @@ export function onDays(days: readonly number[], minute: number, length: number):
 }
 
 /** Requests one object. */
-export async function getOne<T>(source: Source, path: string, schema: Schema<T>): Promise<T> {
+export async function getOne<T>(
+  source: Pick<Source, "get">,
+  path: string,
+  schema: Schema<T>,
+): Promise<T> {
   const body = await source.get(path);
   try {
     return decoder(schema)(body);
@@ -88,7 +92,7 @@ export interface Listing {
 
 /** Requests all pages of a list. An error in an item names it as a `type`, such as `schedule`. */
 export async function getAll<T>(
-  source: Source,
+  source: Pick<Source, "get">,
   listing: Listing,
   type: string,
   schema: Schema<T>,

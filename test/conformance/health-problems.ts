@@ -15,6 +15,7 @@ import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
 import { noisyTasks } from "#health/checks/noisy-tasks.ts";
 import { OverloadCheck } from "#health/checks/overload.ts";
+import { pagerDutyIssues } from "#health/checks/pagerduty-api.ts";
 import {
   combiningIssues,
   doubledIssues,
@@ -69,6 +70,7 @@ export const PROBLEMS = {
       0,
     ),
   chatButtons: () => chatButtonIssues([{ name: "Slack", problem: "refused" }], SELF.name),
+  pagerDutyApi: () => pagerDutyIssues("status 401"),
   combiningRules: () => combiningIssues(new Map([["sum", "it combines partitions"]])),
   slackGroups: () => slackGroupIssues([{ rota: "db", group: "oncall", why: "refused" }]),
   unreadableData: () => unreadableDataIssues(["silences/1"], SELF.name),

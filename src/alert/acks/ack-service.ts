@@ -72,7 +72,7 @@ export interface CoveredAlert extends AlertName {
 /** The user's input for an acknowledgement. */
 export type AckDraft = Pick<
   Acknowledgement,
-  "who" | "isVerified" | "comment" | "until" | "via" | "browser"
+  "who" | "isVerified" | "comment" | "until" | "via" | "browser" | "pagerDuty"
 > & {
   /** The ID of the phone call, if the alert was acknowledged with a key press. */
   readonly call?: string;
@@ -262,6 +262,13 @@ export class AckService implements AckDefinitions {
     return this.#save({ ...ack, ended: "given back", endedAtMs: atMs }, state, [
       { verb: "unacknowledged", atMs, details: { who } },
     ]);
+  }
+
+  /** Ends the acknowledgement now, like a timeout. */
+  async expire(alert: AlertName): Promise<void> {
+    const ack = this.of(alert);
+    if (ack !== undefined)
+      await this.#save({ ...ack, until: this.#deps.clock.now() }, undefined, []);
   }
 
   async release(alert: AlertName, who: string): Promise<AckEdit | undefined> {
@@ -529,6 +536,7 @@ export const acknowledgements = sharedRecord<Acknowledgement>({
     isSnooze: Marker,
     via: Type.Optional(Text),
     browser: Type.Optional(Text),
+    pagerDuty: Type.Optional(Text),
     calls: Type.Optional(listOf(Text)),
     asked: Type.Optional(
       Type.Object({

@@ -219,7 +219,7 @@ export interface HandlerServices {
 
 /** What messages say beyond their events. */
 export interface MessageFacts {
-  readonly acks: Pick<Acknowledgements, "lapsed" | "of" | "ofIncident">;
+  readonly acks: Pick<Acknowledgements, "atPagerDuty" | "lapsed" | "of" | "ofIncident">;
   stateOf(topic: string, id: string): EventState | undefined;
   latestValues(topic: string, alert: ShownAlert): LatestValues | undefined;
   /** Returns the silence that covers the alert now. */

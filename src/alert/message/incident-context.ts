@@ -1,5 +1,6 @@
 /** What a sender can ask about the incident of a notification, for threads, buttons and charts. */
 
+import type { PagerDutyIncident } from "../acks/pagerduty-incidents.ts";
 import type { Chart } from "./chart.ts";
 import type { Message } from "./message.ts";
 
@@ -13,6 +14,8 @@ export interface IncidentContext {
   keepThread(id: string, isOutdated?: boolean): void;
   /** Stores the ID of any other message with buttons, so that it is kept up to date too. */
   keepButtons(id: string): void;
+  /** Stores PagerDuty's key once the send has succeeded, and returns what people have done there. */
+  keepPagerDutyKey(key: string): PagerDutyIncident | undefined;
   /** True if the notification only repeats what the receiver knows. */
   isReminder(): boolean;
   /** True for a new alert, a higher level, a reminder and an escalation. */

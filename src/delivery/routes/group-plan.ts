@@ -76,11 +76,12 @@ export function planOf(
 /** `firing` are the unmuted alerts, and `ack` is set if all alerts at the pager are acknowledged. */
 function actionAtPager(
   { acks }: RoutesContext,
-  { ackMs, alerts }: GroupEntry,
+  { ackMs, alerts, messageId = "", sentMs }: GroupEntry,
   firing: readonly PlannedAlert[],
   ack: Acknowledgement | undefined,
 ): PagerAction {
   const covered = ackMs === undefined ? [] : firing;
+  const isHiding = (acks.atPagerDuty(messageId)?.hidingMs ?? 0) > sentMs;
   const hasEndedAck = ({ alert }: PlannedAlert): boolean => {
     const lapsed = acks.lapsed(alert.topic, alert.id);
     return lapsed !== undefined && lapsed.ack.at.ms <= (ackMs ?? 0);
@@ -95,7 +96,7 @@ function actionAtPager(
     hasEndedAck: covered.some(hasEndedAck),
     group: {
       hasUnsentAlert: firing.some(({ isNews }) => isNews),
-      hidesOpenAlert: covered.some(needsResponse),
+      hidesOpenAlert: (isHiding ? firing : covered).some(needsResponse),
     },
   });
 }

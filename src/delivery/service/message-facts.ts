@@ -14,6 +14,7 @@ export function messageFacts(
     context().registry.find(topic, handler)?.escalation?.onCall;
   return {
     acks: {
+      atPagerDuty: (id) => context().acks.atPagerDuty(id),
       lapsed: (topic, id) => context().acks.lapsed(topic, id),
       of: (topic, id) => context().acks.of(topic, id),
       ofIncident: (topic, id) => context().acks.ofIncident(topic, id),

@@ -5,6 +5,7 @@ import { resultData } from "#alert/events/data.ts";
 import type { OutgoingEvent } from "#alert/events/event.ts";
 import { assigneeOf } from "#alert/events/event-kinds.ts";
 import type { Delivery } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { INFO, levelName, OK } from "#alert/level.ts";
 import { type CustomProperty, inherited, option, setting } from "#alert/options/option-schema.ts";
 import { Calls, strings } from "#engine/calls.ts";
@@ -89,13 +90,14 @@ export const pagerduty = defineService({
         return rejected("AlertLevel 'info' is currently ignored by the PagerDuty service");
       const { message, details } = event;
       const whole = message.length > LIMITS.summary ? `${message}\n\n${details}` : details;
-      return eventRequests({ url: values.url }, delivery, event.level !== OK, (action) => ({
+      const key = shortKey(event.id, LIMITS.key);
+      return eventRequests({ url: values.url }, delivery, key, event.level !== OK, (action) => ({
         client: "kapacitor",
         client_url: firstText(event.url, clientUrl(services)),
         description: message,
         details: truncateToBytes(whole, MESSAGE_MAX),
         event_type: action,
-        incident_key: shortKey(event.id, LIMITS.key),
+        incident_key: key,
         service_key: values["service-key"],
       }));
     }),
@@ -138,6 +140,14 @@ export const pagerduty2 = defineService({
       secret: true,
       isDestination: true,
       property: withAlias("routingKey", "serviceKey", "Routing key."),
+    }),
+    "api-key": setting.text(
+      "Read-only key of the REST API. With it, an acknowledgement in PagerDuty counts here, even if this section is not enabled.",
+      { secret: true, later: true },
+    ),
+    "api-url": setting.text("URL of the REST API. In the EU, use https://api.eu.pagerduty.com.", {
+      default: "https://api.pagerduty.com",
+      later: true,
     }),
     links: option.list("Links to show on the incident, each with `href` and `text`.", link, {
       property: LINK_PROPERTY,
@@ -184,11 +194,12 @@ export const pagerduty2 = defineService({
         url: values.url,
         headers: { Accept: "application/vnd.pagerduty+json;version=2" },
       };
-      return eventRequests(api, delivery, event.level !== OK, (action, placeholder) => {
+      const key = shortKey(event.id, LIMITS.key);
+      return eventRequests(api, delivery, key, event.level !== OK, (action, placeholder) => {
         const incident = {
           routing_key: values["routing-key"],
           event_action: action,
-          dedup_key: shortKey(event.id, LIMITS.key),
+          dedup_key: key,
         };
         if (action === "acknowledge") return incident;
         const rendered = links.map((link) => {
@@ -221,6 +232,7 @@ export interface PagerDutyEvent {
 export function eventRequests(
   api: Pick<ServiceRequest, "url" | "headers">,
   delivery: Delivery,
+  key: string,
   isFiring: boolean,
   eventOf: (action: Action, placeholder?: string) => PagerDutyEvent,
 ): Built {
@@ -237,9 +249,14 @@ export function eventRequests(
     return { ...api, body, secrets: [String(event["routing_key"] ?? event["service_key"] ?? "")] };
   };
   const firing = assigneeOf(delivery.event) === undefined ? "trigger" : "acknowledge";
-  const request = requestFor(isFiring ? firing : "resolve");
+  const action = isFiring ? firing : "resolve";
+  // What has happened at PagerDuty is not sent back to it.
+  const there = delivery.incident?.keepPagerDutyKey(key);
+  const hasTimedOut = there?.timedOutMs !== undefined;
+  if (action === "acknowledge" && there !== undefined && !hasTimedOut) return SENT;
+  const request = requestFor(action);
   // The Events API cannot unacknowledge, but a trigger after a resolve pages.
-  return delivery.reopens
+  return delivery.reopens && !hasTimedOut
     ? [{ ...requestFor("resolve"), optionalStep: "resolve" }, request]
     : request;
 }

@@ -17,6 +17,7 @@ import { machine } from "./machine.ts";
 import { members, unjoinedPeers } from "./members.ts";
 import { noisyRules } from "./noisy-tasks.ts";
 import { overload } from "./overload.ts";
+import { pagerDutyApi } from "./pagerduty-api.ts";
 import { combiningRules, doubledSenders, downPartitions, splitSenders } from "./partitions.ts";
 import {
   failingHandlers,
@@ -71,6 +72,7 @@ export const HEALTH_CHECKS = {
   rejectedWrites,
   degradedSources,
   chatButtons,
+  pagerDutyApi,
   failingSeries,
   overload,
   rejectedAlerts,

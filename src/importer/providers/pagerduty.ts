@@ -144,7 +144,13 @@ async function readAccount(source: Source): Promise<Account> {
   };
 }
 
-function list<T>(source: Source, path: string, type: string, schema: Schema<T>, query = "") {
+export function list<T>(
+  source: Pick<Source, "get">,
+  path: string,
+  type: string,
+  schema: Schema<T>,
+  query = "",
+) {
   return getAll(
     source,
     {

@@ -17,7 +17,7 @@ const PUBLIC_URL = "http://127.0.0.1:9092";
 export const TWILIO_TOKEN = "token";
 const STEP_MS = 500;
 
-const config = configOf(`defaults = "1.10"
+const CONFIG = `defaults = "1.10"
 [http]
 public-url = "${PUBLIC_URL}"
 [alert]
@@ -30,7 +30,8 @@ enabled = true
 url = "http://127.0.0.1/twilio"
 account-sid = "AC1"
 auth-token = "${TWILIO_TOKEN}"
-from = "+12025550199"`);
+from = "+12025550199"`;
+const DEFAULT_CONFIG = configOf(CONFIG);
 
 /** The member whose handler is making a request. */
 const requester = new AsyncLocalStorage();
@@ -55,6 +56,8 @@ export class Site {
   /** Every request that has arrived. */
   readonly requests = [];
   outage: Outage | undefined;
+  /** The mock of another service. It returns `undefined` for the requests that are not its own. */
+  service: { respond(url: URL, init: RequestInit): Response | undefined } | undefined;
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
   /** The people whose provider responds with an error, and asks for a pause of 30 seconds. */
@@ -71,10 +74,13 @@ export class Site {
   /** How far each member's clock is ahead of the correct time, in ms. */
   readonly #clockErrors = new Map();
   #hasRequests = false;
-  readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, { body, signal }) => {
+  readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
+    const { body, signal } = init;
     const member = requester.getStore();
     if (!this.#reaches(member, url)) await this.outage.hang(signal);
     this.#hasRequests = true;
+    const response = this.service?.respond(new URL(url), init);
+    if (response !== undefined) return response;
     const sent = { at: this.now, by: member?.index };
     this.requests.push({ ...sent, url, body: Buffer.from(body).toString() });
     if (url.endsWith("/health")) {
@@ -95,7 +101,8 @@ export class Site {
     return Response.json({ status: "success" });
   });
 
-  constructor({ health = false, members, owners, source }) {
+  constructor({ health = false, members, owners, source, moreConfig = "", kinds = [] }) {
+    const config = moreConfig ? configOf(`${CONFIG}\n${moreConfig}`) : DEFAULT_CONFIG;
     this.#config = config;
     // Every member owns the topics of scripts that go through routes.
     const isPosted = source !== "disk" && source !== "event";
@@ -109,7 +116,7 @@ export class Site {
       log: silentLog,
       onStorageOperation() {},
       receivers: { kindFor: () => ofMember(member, alertmanagerReceiver) },
-      moreKinds: [ntfy, twilio].map((kind) => ofMember(member, kind)),
+      moreKinds: [ntfy, twilio, ...kinds].map((kind) => ofMember(member, kind)),
     }));
     if (owners < members)
       for (const member of this.sim.members)

@@ -1,6 +1,7 @@
 /** The incident of one notification. Everything is derived on demand, as most senders need none of it. */
 
 import type { AckTarget } from "#alert/acks/ack-url.ts";
+import { type PagerDutyIncident, pagerDutyIdOf } from "#alert/acks/pagerduty-incidents.ts";
 import { asRaised, needsAnswer } from "#alert/events/event-kinds.ts";
 import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
 import { OK } from "#alert/level.ts";
@@ -26,6 +27,8 @@ export interface OutgoingIncidentDeps {
 }
 
 export class OutgoingIncident implements IncidentContext {
+  /** See `keepPagerDutyKey`. */
+  pagerDutyId: string | undefined;
   readonly #kept = { thread: "", buttons: "", isThreadOutdated: false };
   readonly #deps: OutgoingIncidentDeps;
   readonly #delivery: Delivery;
@@ -48,6 +51,11 @@ export class OutgoingIncident implements IncidentContext {
     const { buttons, thread } = this.#kept;
     const events = thread || buttons ? this.#alerts.map(({ event }) => event) : [];
     return { ...this.#kept, buttons: buttons === thread ? "" : buttons, events };
+  }
+
+  keepPagerDutyKey(key: string): PagerDutyIncident | undefined {
+    this.pagerDutyId = pagerDutyIdOf(key);
+    return this.#deps.services.facts?.acks.atPagerDuty(this.pagerDutyId);
   }
 
   threadId(): string | undefined {

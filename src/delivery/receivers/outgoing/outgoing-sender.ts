@@ -100,7 +100,9 @@ export class OutgoingSender implements Handler {
     const isTest = event.level !== OK && isTestEvent(event.id);
     this.#isFailing = outcome.kind === "retry";
     const result = withoutTokens(this.omitted.record(fit.record(outcome, errors), parts, isTest));
-    if (result.kind !== "sent" || !opened.editsPerMinute) return result;
+    if (result.kind !== "sent") return result;
+    if (incident.pagerDutyId !== undefined) return { ...result, messageId: incident.pagerDutyId };
+    if (!opened.editsPerMinute) return result;
     const { posted } = incident;
     messages.posted(records, posted);
     const messageId = encodeMessageIds(posted);

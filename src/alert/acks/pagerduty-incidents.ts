@@ -1,0 +1,36 @@
+/** What the member that polls PagerDuty has learned about the incidents that people have acknowledged there. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { Integer, Text } from "#lib/decoder.ts";
+import { hash52 } from "#lib/hash.ts";
+import { sharedRecord } from "#lib/shared-records.ts";
+
+const PREFIX = "pagerduty ";
+
+/** Returns the ID under which the notification log keeps a deduplication key, like a chat's message. */
+export const pagerDutyIdOf = (key: string): string => PREFIX + hash52(key).toString(36);
+export const isPagerDutyId = (id = ""): boolean => id.startsWith(PREFIX);
+
+const schema = Type.Object({
+  /** See `pagerDutyIdOf`. */
+  id: Text,
+  /** The owners of this topic keep the record up to date. */
+  topic: Text,
+  /** PagerDuty's ID of the incident. */
+  incident: Text,
+  /** The time of the acknowledgement by PagerDuty's clock. All times are in Unix ms. */
+  ackMs: Integer,
+  /** When this side noticed it. */
+  seenMs: Integer,
+  /** When the acknowledged incident was last seen to hide an alert that nobody has acknowledged. */
+  hidingMs: Type.Optional(Integer),
+  /** When the incident was seen to ring again. */
+  timedOutMs: Type.Optional(Integer),
+});
+export type PagerDutyIncident = Static<typeof schema>;
+
+export const pagerDutyIncidents = sharedRecord<PagerDutyIncident>({
+  name: "pagerduty-incident",
+  idOf: ({ id }) => id,
+  schema,
+});

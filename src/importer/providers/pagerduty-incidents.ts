@@ -1,0 +1,60 @@
+/** Reads the incidents that people have acknowledged in PagerDuty. */
+
+import { Type } from "@sinclair/typebox";
+import type { AcknowledgedIncident, PagerDutyApi } from "#delivery/pagerduty/ack-poller.ts";
+import { parseTime } from "#lib/time.ts";
+import { type ApiOptions, liveApi } from "../api.ts";
+import { getOne, maybe, StatusError } from "../provider.ts";
+import { list, pagerduty } from "./pagerduty.ts";
+
+const text = Type.String();
+const Incident = Type.Object({
+  id: text,
+  incident_key: maybe(text),
+  alert_counts: maybe(Type.Object({ all: Type.Integer() })),
+  acknowledgements: maybe(
+    Type.Array(
+      Type.Object({ at: text, acknowledger: Type.Object({ type: text, summary: maybe(text) }) }),
+    ),
+  ),
+});
+const Alert = Type.Object({ alert_key: maybe(text), status: text });
+const Status = Type.Object({ incident: Type.Object({ status: text }) });
+
+/** Without a range, only the incidents of the last month are listed. */
+const ACKNOWLEDGED = "&statuses%5B%5D=acknowledged&date_range=all";
+
+export function pagerDutyApi(options: Omit<ApiOptions, "headers">): PagerDutyApi {
+  const source = { get: liveApi({ ...options, headers: pagerduty.headers(options.token) }, {}) };
+  const pathOf = (id: string): string => `/incidents/${encodeURIComponent(id)}`;
+  const alertKeys = async (id: string): Promise<readonly string[]> =>
+    (await list(source, `${pathOf(id)}/alerts`, "alert", Alert)).flatMap(({ alert_key, status }) =>
+      alert_key && status !== "resolved" ? alert_key : [],
+    );
+  return {
+    async acknowledged() {
+      const incidents = await list(source, "/incidents", "incident", Incident, ACKNOWLEDGED);
+      return incidents.map(
+        ({ acknowledgements, alert_counts, id, incident_key: key }): AcknowledgedIncident => ({
+          id,
+          by: (acknowledgements ?? [])
+            .filter(({ acknowledger: { type } }) => type === "user" || type === "user_reference")
+            .map(({ acknowledger, at }) => ({
+              name: acknowledger.summary || "a user of PagerDuty",
+              atMs: parseTime(at)?.ms ?? 0,
+            }))
+            .sort((a, b) => b.atMs - a.atMs)[0],
+          keys: async () => (key && (alert_counts?.all ?? 0) <= 1 ? [key] : alertKeys(id)),
+        }),
+      );
+    },
+    async statusOf(id) {
+      try {
+        return (await getOne(source, pathOf(id), Status)).incident.status;
+      } catch (error) {
+        if (error instanceof StatusError && error.status === 404) return "resolved";
+        throw error;
+      }
+    },
+  };
+}
