@@ -3,7 +3,7 @@
 const ROOT = "src/delivery/";
 
 /** From the top down. A file may import its own folder and those after it. */
-const ORDER = `service/ reports/ handlers/ oncall/ dispatch/ reconcile/ routes/ decision/
+const ORDER = `service/ pagerduty/ reports/ handlers/ oncall/ dispatch/ reconcile/ routes/ decision/
   escalation/ context.ts receivers/ queue/ log/ ports.ts limits.ts`.split(/\s+/);
 
 /** The imports that run upward. Each imports only types. */
