@@ -39,7 +39,7 @@ export function openPagerDutyAcks(
     if (!section?.text("api-key")) return undefined;
     const { pagerDutyApi } = await import("#importer/providers/pagerduty-incidents.ts");
     return pagerDutyApi({
-      url: section.text("api-url").replace(/\/+$/, ""),
+      url: section.text("api-url"),
       token: section.text("api-key"),
       async pause(ms, reason) {
         status.problem = reason;

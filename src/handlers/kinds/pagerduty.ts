@@ -145,10 +145,12 @@ export const pagerduty2 = defineService({
       "Read-only key of the REST API. With it, an acknowledgement in PagerDuty counts here, even if this section is not enabled.",
       { secret: true, later: true },
     ),
-    "api-url": setting.text("URL of the REST API. In the EU, use https://api.eu.pagerduty.com.", {
-      default: "https://api.pagerduty.com",
-      later: true,
-    }),
+    "api-url": setting.text(
+      "URL of the REST API, such as https://api.eu.pagerduty.com. Default: https://api.pagerduty.com.",
+      {
+        later: true,
+      },
+    ),
     links: option.list("Links to show on the incident, each with `href` and `text`.", link, {
       property: LINK_PROPERTY,
     }),

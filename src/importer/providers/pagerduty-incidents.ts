@@ -25,7 +25,10 @@ const Status = Type.Object({ incident: Type.Object({ status: text }) });
 const ACKNOWLEDGED = "&statuses%5B%5D=acknowledged&date_range=all";
 
 export function pagerDutyApi(options: Omit<ApiOptions, "headers">): PagerDutyApi {
-  const source = { get: liveApi({ ...options, headers: pagerduty.headers(options.token) }, {}) };
+  const url = options.url.replace(/\/+$/, "") || (pagerduty.url as string);
+  const source = {
+    get: liveApi({ ...options, url, headers: pagerduty.headers(options.token) }, {}),
+  };
   const pathOf = (id: string): string => `/incidents/${encodeURIComponent(id)}`;
   const alertKeys = async (id: string): Promise<readonly string[]> =>
     (await list(source, `${pathOf(id)}/alerts`, "alert", Alert)).flatMap(({ alert_key, status }) =>

@@ -25,6 +25,7 @@ function plan(alerts, { ackMs, isIncomplete, nowMs = 200, ...groups } = {}) {
     confirmation: { isUnconfirmed: (_, { isHeld }) => isHeld },
     failures: { has: () => false },
     acks: {
+      atPagerDuty: () => undefined,
       of: (_, id) => alerts[id].ackMs && { ...at(alerts[id].ackMs), who: alerts[id].who },
       lapsed: (_, id) => alerts[id].lapsedMs && { ack: at(alerts[id].lapsedMs) },
     },

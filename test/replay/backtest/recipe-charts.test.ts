@@ -28,6 +28,7 @@ const CHARTED = {
   disk: "used_percent",
   "disk-forecast": "per_hour",
   "error-ratio": "percent",
+  "failed-job": "failures",
   "influxdb-batch": "used",
   "influxdb3-threshold": "used",
   "log-errors": "value",
@@ -37,13 +38,15 @@ const CHARTED = {
   "node-disk": "used",
   "node-memory": "percent",
   "one-per-rack": "minutes",
+  "opentelemetry-errors": "percent",
   "probe-certificate": "days",
   "prometheus-counter": "per_second",
   "silent-host": "emitted",
+  "time-of-week-prometheus": "value",
 };
 
-/** Turns the input of a case into a recording. */
-function recordingOf(name: string): string {
+/** Turns the input of a case into a recording, with one file for each query. */
+function recordingsOf(name: string): readonly string[] {
   const { sections } = parseCase(readFileSync(`docs/recipes/${name}.case`, "utf8"));
   let source = "db\nrp";
   const points = (sections.get("in") ?? "").split("\n").flatMap((line) => {
@@ -51,9 +54,11 @@ function recordingOf(name: string): string {
     const [, point, seconds] = /^([^@#].*) (\d+)s$/.exec(line) ?? [];
     return point ? `${source}\n${point} ${seconds}000000000\n` : [];
   });
-  const path = join(folder, `${name}.${sections.has("batch") ? "brpl" : "srpl"}`);
-  writeFileSync(path, sections.get("batch") ?? points.join(""));
-  return path;
+  return (sections.get("batch") ?? points.join("")).split(/^@query \d\n/m).map((text, i) => {
+    const path = join(folder, `${name}-${i}.${sections.has("batch") ? "brpl" : "srpl"}`);
+    writeFileSync(path, text);
+    return path;
+  });
 }
 
 const RECIPES = readdirSync("docs/recipes").flatMap((file) => /^(.*)\.case$/.exec(file)?.[1] ?? []);
@@ -63,7 +68,7 @@ test.each(RECIPES)("the chart of %s crosses its threshold, or there is none", as
     "/etc/kapacitor/thresholds",
     folder,
   );
-  const files = [recordingOf(name)];
+  const files = recordingsOf(name);
   const report = await backtestOffline({ script, vars: {}, dbrps: [], files, task: "t" });
   const charted = new Set<string>();
   for (const node of report.alerts) {
