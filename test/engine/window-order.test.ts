@@ -2,6 +2,8 @@
 
 import { describe, expect, test } from "bun:test";
 import { ASIDE_POINTS_MAX, ORDERED_SERIES_MAX } from "#engine/limits.ts";
+import { SeriesMarks } from "#engine/time/series-marks.ts";
+import { SeriesTable } from "#model/series-table.ts";
 import { line, NOW_S, Server, source } from "./node-scripts.ts";
 
 const DAY = 86_400;
@@ -194,4 +196,15 @@ test("series that have ended leave room for the marks of new ones", async () => 
   await write(server, range(NOW_S - DAY, 10));
   await report(server, 3);
   expect(countsOf(server).at(-1)).toBe("7230:3");
+});
+
+test("the marks of groups with one series add little to a compressed snapshot", () => {
+  const now = { wallMs: 0, monoMs: 0 };
+  const table = new SeriesTable();
+  const saved = range(0, 1_000).map((i) => {
+    const marks = new SeriesMarks();
+    marks.of(table.intern("db", "rp", "m", { host: `h${i}` }), 0).record(0, now);
+    return marks.save(now);
+  });
+  expect(Bun.gzipSync(JSON.stringify(saved)).length).toBeLessThan(500);
 });
