@@ -118,7 +118,8 @@ export function claimOf(
     staleMs: evaluatedMs - replica.memoryMs,
     wallMs,
     isRepair,
-    isBehind: isBehind(replica) && replica.lacksState,
+    // A member that has missed points itself may have a lower count, which is nothing to repair.
+    isBehind: isBehind(replica) && (replica.lacksState || isRepair),
     cause,
     hasMemory: replica.hasMemory,
     isReordered,

@@ -40,6 +40,10 @@ test("copying one task's state from a peer does not hide another task's lost poi
   expect(differences(randomPlan(105, 3))).toEqual([]);
 });
 
+test("a member that has missed points itself does not resolve the alert of a peer that has missed others", () => {
+  expect(violations(ORDER_PLANS.outage(823825355, 2))).toEqual([]);
+});
+
 /** Returns the differences, after checking that restarted members were soon ready. */
 function orderDifferences(name, seed) {
   const plan = ORDER_PLANS[name](seed, 2 + (seed % 2));
