@@ -1,8 +1,9 @@
 /**
  * The server's outgoing HTTP requests. Each caller must choose a redirect policy and an abort signal,
- * and reads the body with a size limit.
+ * and reads the body with a size limit. Reading a body that was cut off fails.
  */
 
+import { gunzipSync } from "node:zlib";
 import type { Clock } from "#lib/clock.ts";
 import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
 import { percentDecode } from "#lib/http/percent-decode.ts";
@@ -73,7 +74,7 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
     const target: HttpRoute = route === undefined ? { url } : await route(url);
     const sent = target.headers === undefined ? headers : { ...headers, ...target.headers };
-    const init: BunFetchRequestInit = {
+    const init: FetchOptions = {
       method,
       body,
       headers: marked(sent, url),
@@ -85,7 +86,7 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
     if (tls !== undefined) init.tls = tls;
     if (unix !== undefined) init.unix = unix;
     if (target.proxy !== undefined) init.proxy = target.proxy;
-    const response = await fetch(target.url, init);
+    const response = await fetchWhole(target.url, init);
     const next = redirectTarget(response, url, policy);
     if (next === undefined) return response;
     const from = new URL(url);
@@ -98,6 +99,43 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
     url = next.href;
   }
   throw new RedirectError(`more than ${REDIRECTS_MAX} redirects`);
+}
+
+const FORMATS: ReadonlyMap<string, Bun.CompressionFormat> = new Map([
+  ["gzip", "gzip"],
+  ["x-gzip", "gzip"],
+  ["deflate", "deflate"],
+  ["br", "brotli"],
+  ["zstd", "zstd"],
+]);
+
+/** Most queries have an empty result, for which a stream costs as much as the request. */
+const TINY_BYTES = 512;
+
+type FetchOptions = BunFetchRequestInit & { readonly headers: HeaderMap };
+
+/**
+ * Like `fetch`, but reading the body fails if its compressed data was cut off. The runtime's own
+ * decompression returns what it has decoded so far, which can turn 95000 into 95. The response keeps
+ * the `Content-Encoding` and `Content-Length` that were sent.
+ */
+export async function fetchWhole(url: string, options: FetchOptions): Promise<Response> {
+  const isChosen = Object.keys(options.headers).some((name) => /^accept-encoding$/i.test(name));
+  const headers = isChosen ? options.headers : { ...options.headers, "Accept-Encoding": "gzip" };
+  const response = await fetch(url, { ...options, headers, decompress: false });
+  const format = FORMATS.get(response.headers.get("Content-Encoding")?.toLowerCase() ?? "");
+  const length = Number(response.headers.get("Content-Length") ?? Number.NaN);
+  if (format === undefined || length === 0) return response;
+  if (format === "gzip" && length <= TINY_BYTES)
+    return new Response(await response.bytes().then(gunzipSync).catch(failingBody), response);
+  // The types of the web UI hide the runtime's further formats.
+  const decompressor = new DecompressionStream(format as "gzip");
+  return new Response(response.body?.pipeThrough(decompressor), response);
+}
+
+/** The error belongs to the body, because some callers need only the status. */
+function failingBody(error: unknown): ReadableStream {
+  return new ReadableStream({ pull: (controller) => controller.error(error) });
 }
 
 /**

@@ -18,6 +18,7 @@ import {
 import type { Endpoint } from "#api/endpoint.ts";
 import type { EndpointKey, RequestQuery, ResponseBody } from "#api/endpoints.ts";
 import type { Task, TaskBody } from "#api/tasks.ts";
+import { fetchWhole } from "#clients/http.ts";
 import { OPERATOR_FILE_HEADER } from "#domain/http/operator-file.ts";
 import {
   moveSegmentsToQuery,
@@ -361,7 +362,7 @@ export class ApiClient {
     const operator = this.#operator;
     const { host, hostname } = new URL(this.#origin);
     try {
-      return await fetch(operator ? operator.origin + url.slice(this.#origin.length) : url, {
+      return await fetchWhole(operator ? operator.origin + url.slice(this.#origin.length) : url, {
         method,
         headers: {
           "User-Agent": "KapacitorClient",

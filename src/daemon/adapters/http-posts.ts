@@ -55,7 +55,8 @@ export class HttpPosts implements HttpPoster {
         const response = await fetchGuarded(this.#options.guard, sent, both);
         return {
           status: response.status,
-          body: await truncatedText(response, POST_RESPONSE_BYTES_MAX),
+          // The body only explains the status.
+          body: await truncatedText(response, POST_RESPONSE_BYTES_MAX).catch(() => ""),
         };
       } catch (error) {
         throw new Error(redactSecrets(connectionError(error, both), secrets), { cause: error });

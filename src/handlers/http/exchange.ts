@@ -85,9 +85,11 @@ async function exchangeWithResult(
 }
 
 /** Skips the body of a 204, because accessing it allocates a stream. */
-function bodyOf({ responseBytesMax }: HttpRequest, response: Response): Promise<string> | string {
+function bodyOf(request: HttpRequest, response: Response): Promise<string> | string {
   if (response.status === 204) return "";
-  return truncatedText(response, responseBytesMax ?? RESPONSE_BYTES_MAX);
+  const body = truncatedText(response, request.responseBytesMax ?? RESPONSE_BYTES_MAX);
+  // If only the status matters, a body that is cut off must not repeat the notification.
+  return readsResponse(request) ? body : body.catch(() => "");
 }
 
 function endsInSignIn(hops: readonly Redirect[], { body, response }: Reply): boolean {
