@@ -125,3 +125,14 @@ export const TELEGRAM_UPDATES_BYTES_MAX = 2_097_152;
 
 /** The list of a workspace's user groups, with their members. */
 export const SLACK_GROUPS_BYTES_MAX = 8 * 1024 * 1024;
+
+/**
+ * A Teams workflow posts 25 cards in five minutes. That is a burst, and then one card in each
+ * interval, so that a critical alert never finds the limit used up.
+ */
+export const TEAMS_BURST = 10;
+export const TEAMS_CARD_INTERVAL_MS = 20_000;
+/** How long a combined card takes further notifications, while the queue widens its concurrency. */
+export const TEAMS_GATHER_MS = 2_000;
+/** Maximum notifications in a combined card. Their titles always fit. */
+export const TEAMS_COMBINED_MAX = 200;

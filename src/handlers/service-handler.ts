@@ -51,6 +51,8 @@ export interface Contract extends ResponseRules {
   readonly rendersMessage?: true;
   /** See `Handler`. */
   readonly editsPerMinute?: number;
+  /** How many notifications `HttpRequest.pace` takes at once. */
+  readonly combinesMax?: number;
   /** A chart cannot be added later, so the notification waits for it. See `chart/attach.ts`. */
   readonly embedsChart?: true;
   /** Several requests go to replicas of the service at once, and only one has to succeed. */
@@ -83,6 +85,7 @@ export interface ServiceRequest
     | "optionalFields"
     | "method"
     | "responseBytesMax"
+    | "pace"
   > {
   /** See `HttpRequest`. */
   fallback?(response: ReceiverResponse): ServiceRequest | undefined;
@@ -175,6 +178,7 @@ export function serviceHandler<P extends TProperties>(
     receiver,
     rendersMessage: kind.contract.rendersMessage === true,
     editsPerMinute: kind.contract.editsPerMinute,
+    concurrency: kind.contract.combinesMax,
     url() {
       const section = elementOf(services, kind);
       return "kind" in section ? "" : section.text("url");

@@ -18,6 +18,7 @@ export class ReceiverQueue {
   /** The error of the last response if that has paused the queue, or else an empty string. */
   refusal = "";
   #hasFailed = false;
+  #ownPauseEndMs = Number.NEGATIVE_INFINITY;
   readonly #clock: Clock;
   readonly #newLimiter: () => RateLimiter;
   #limiter: RateLimiter;
@@ -58,7 +59,10 @@ export class ReceiverQueue {
     const pauses = outcome.kind === "slower" || (outcome.kind === "retry" && this.#hasFailed);
     this.refusal = pauses ? outcome.error : "";
     if (outcome.kind === "sent") this.#limiter.recordSuccess(now);
-    else if (outcome.kind === "slower")
+    else if (outcome.kind === "slower" && outcome.isOwnLimit) {
+      this.#limiter.recordFailure(now, outcome.afterMs);
+      this.#ownPauseEndMs = now + (outcome.afterMs ?? 0);
+    } else if (outcome.kind === "slower")
       this.#limiter.recordThrottled(begunAt, now, outcome.afterMs);
     else this.#limiter.recordFailure(now, outcome.kind === "retry" ? outcome.afterMs : undefined);
   }
@@ -93,7 +97,7 @@ export class ReceiverQueue {
 
   /** True if the receiver has throttled recently. */
   get isThrottled(): boolean {
-    return this.#limiter.isThrottled;
+    return this.#limiter.isThrottled || this.#clock.monoMs() < this.#ownPauseEndMs;
   }
 
   /** See `RateLimiter`. */

@@ -43,6 +43,7 @@ export function teams(config: ConfigOf<"msteams"> | ConfigOf<"msteamsv2">): Inte
     kind: "teams",
     account: [config.webhook_url],
     rules: TEAMS,
+    concurrency: TEAMS.combinesMax,
     advisories: () => stringsIn(config.webhook_url).flatMap((url) => urlAdvisories(url)),
     build(attempt) {
       const url = checkedUrl("webhook_url", attempt.value(config.webhook_url));

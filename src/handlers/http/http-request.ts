@@ -1,6 +1,8 @@
 /** The description of a handler's HTTP request. */
 
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { RedirectPolicy } from "#clients/http.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { TlsSettings } from "../options/tls-settings.ts";
 import type { FollowUps } from "./follow-ups.ts";
 import type { ResponseRules } from "./http-outcome.ts";
@@ -39,6 +41,14 @@ export interface HttpRequest extends ResponseRules {
   readonly optionalStep?: string;
   /** One of several requests that each deliver some alerts. A rejection does not stop the others. */
   readonly isPart?: boolean;
+  /** Decides when the request is sent, and may send one body for several requests. */
+  readonly pace?:
+    | ((
+        clock: Clock,
+        send: (body: string, signal: AbortSignal) => Promise<Outcome>,
+        signal: AbortSignal,
+      ) => Promise<Outcome>)
+    | undefined;
   /** Called after a success. The results of the follow-up requests do not affect the outcome. */
   onSuccess?(received: ReceiverResponse): FollowUps<HttpRequest>;
 }

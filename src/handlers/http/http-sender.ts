@@ -83,6 +83,15 @@ export async function sendHttp(
   const { service, url } = request;
   const { protocol, origin } = parseUrlCached(url);
   if (!isHttp(protocol)) return { kind: "rejected", error: invalidUrl(request) };
+  if (request.pace !== undefined) {
+    // A fallback has the text of only one notification.
+    const plain = { ...request, pace: undefined, fallback: () => undefined };
+    return request.pace(
+      services.clock,
+      (body, own) => sendHttp(services, { ...plain, body }, own, onOmitted),
+      signal,
+    );
+  }
   // A service's own limit holds for all of its accounts.
   const name = request.concurrency === undefined ? (request.receiver ?? url) : "";
   const receiver = { origin, name };

@@ -1,12 +1,15 @@
 /** `teams`: a message card in a Microsoft Teams channel. */
 
 import type { OutgoingEvent } from "#alert/events/event.ts";
-import { CRITICAL, type Level, levelName, WARNING } from "#alert/level.ts";
+import { CRITICAL, type Level, levelName, OK, WARNING } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
 import { inherited } from "#alert/options/option-schema.ts";
+import type { Clock } from "#lib/clock.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { cutBytes, fittingBody, truncate } from "#lib/formats/truncate.ts";
+import { WorkflowPace } from "../chat/teams-pace.ts";
 import { isSuccess } from "../http/http-outcome.ts";
+import { TEAMS_COMBINED_MAX } from "../limits.ts";
 import { CHAT, jsonBytes, renderText } from "../message/text.ts";
 import { enabledSection } from "../options/section-reader.ts";
 import { EVENT } from "../self-test.ts";
@@ -22,6 +25,7 @@ export const CONTRACT = {
   service: "Teams",
   rendersMessage: true,
   account: ["channel-url"],
+  combinesMax: TEAMS_COMBINED_MAX,
   maxLengths: { body: 28_000 },
   parseError: ({ status, body }) => {
     const inner = /returned HTTP error (\d{3})/.exec(body)?.[1];
@@ -113,7 +117,50 @@ export function cardRequest(
       ? jsonBody(templatedLayout({ ...card, text }, isAdaptive))
       : encodeJson(layout({ ...card, text }, isAdaptive)),
   );
-  return { url, body };
+  if (!isAdaptive || !isWorkflow(url)) return { url, body };
+  const pace: ServiceRequest["pace"] = (clock, sendBody, signal) =>
+    paceOf(clock, url).send({
+      card,
+      signal,
+      send: (cards, own) => sendBody(cards.length === 1 ? body : combinedBody(cards), own),
+    });
+  return { url, body, pace };
+}
+
+type AnyCard = Card | TemplatedCard;
+
+/** Handlers, contact methods and routes with the same URL share its limit. A clock is one member's. */
+const paces = new WeakMap<Clock, Map<string, WorkflowPace<AnyCard>>>();
+
+function paceOf(clock: Clock, url: string): WorkflowPace<AnyCard> {
+  const byUrl = paces.getOrInsertComputed(clock, () => new Map());
+  for (const [other, { isIdle }] of byUrl) if (isIdle) byUrl.delete(other);
+  return byUrl.getOrInsertComputed(url, () => new WorkflowPace(clock));
+}
+
+const levelOf = (card: AnyCard): Level =>
+  "level" in card ? card.level : card.isFiring ? CRITICAL : OK;
+
+/** Lists every title, the most severe first, and adds the texts for which there is room. */
+function combinedBody(given: readonly AnyCard[]): string {
+  const cards = given.toSorted((a, b) => levelOf(b) - levelOf(a));
+  const level = levelOf(cards[0] as AnyCard);
+  const title = `${cards.length} notifications`;
+  const bodyOf = (text: string) => encodeJson(layout({ level, summary: title, title, text }, true));
+  let room = CONTRACT.maxLengths.body - Buffer.byteLength(bodyOf(""));
+  const share = Math.floor(room / cards.length) - jsonBytes(`****${NEWLINE}`);
+  const headings = cards.map((card) => {
+    const line = truncate(card.title.replace(/\s+/g, " ").trim(), SUBJECT_MAX);
+    return `**${JSON.parse(fittingBody(line, share, encodeJson))}**${NEWLINE}`;
+  });
+  room -= jsonBytes(headings.join(""));
+  const parts = cards.map(({ text }, i) => {
+    const size = jsonBytes(text + NEWLINE);
+    if (size > room) return headings[i];
+    room -= size;
+    return headings[i] + text + NEWLINE;
+  });
+  return bodyOf(parts.join("").trimEnd());
 }
 
 /** Half of the size limit is left for the title and the structure of the card. */
