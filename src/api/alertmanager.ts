@@ -32,6 +32,7 @@ export type AlertmanagerAlert = Static<typeof AlertmanagerAlert>;
 
 export const AlertmanagerGroup = named("AlertmanagerGroup", {
   labels: map(string()),
+  routeLabels: map(string(), "The rendered `labels` of the group's route."),
   receiver: Receiver,
   alerts: list(AlertmanagerAlert),
 });
@@ -53,6 +54,7 @@ export const AlertmanagerSilence = named("AlertmanagerSilence", {
   ),
   createdBy: string(),
   comment: string(),
+  annotations: optional(map(string())),
 });
 export type AlertmanagerSilence = Static<typeof AlertmanagerSilence>;
 
@@ -66,6 +68,7 @@ export const AlertmanagerSilenceBody = named("AlertmanagerSilenceBody", {
     "The author of the silence. If it is empty, the authenticated user is the author.",
   ),
   comment: string(),
+  annotations: maybe(map(string())),
 });
 export type AlertmanagerSilenceBody = Static<typeof AlertmanagerSilenceBody>;
 
@@ -92,8 +95,13 @@ const AlertmanagerStatus = named("AlertmanagerStatus", {
 });
 
 const filter = list(string(), 'Matchers such as job="node" or instance=~"web.*". All must match.');
+const receiver_matchers = list(
+  string(),
+  'Matchers for the labels of a receiver, such as owner="db".',
+);
 const AlertQuery = query({
   filter,
+  receiver_matchers,
   receiver: string("A regular expression that must match a receiver's whole name."),
   active: boolean("Includes alerts that are neither silenced nor inhibited. Default: true."),
   silenced: boolean("Includes silenced alerts. Default: true."),
@@ -139,7 +147,12 @@ export const endpoints = {
     atRoot: true,
     stringErrors: true,
     summary: "Lists the active, pending and expired silences, in that order.",
-    query: query({ filter: list(string(), "Only silences that have all of these matchers.") }),
+    query: query({
+      filter: list(string(), "Only silences that have all of these matchers."),
+      active: boolean("Includes active silences. Default: true."),
+      pending: boolean("Includes silences that have not started. Default: true."),
+      expired: boolean("Includes expired silences. Default: true."),
+    }),
     response: list(AlertmanagerSilence),
     errors: [400],
     error,
@@ -185,7 +198,9 @@ export const endpoints = {
     stringErrors: true,
     summary:
       "Lists the receivers of alertmanager.yml. Each topic handler is also listed, as a receiver named TOPIC/ID.",
-    response: list(Receiver),
+    query: query({ receiver_matchers }),
+    response: list(object({ name: string(), labels: map(string()) })),
+    errors: [400],
     error,
   },
   "GET /api/v2/status": {

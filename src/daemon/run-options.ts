@@ -11,6 +11,8 @@ import type { LogWriter } from "./log/log-writer.ts";
 export interface AlertmanagerRole {
   /** Without a final slash. Empty if it is `/` or not given. */
   readonly routePrefix: string;
+  /** True if pages of this origin may call `/api/v2`. */
+  readonly isCorsOrigin: (origin: string) => boolean;
   readonly clusterLabel: string;
   readonly peerName: string;
   readonly reconnectTimeoutMs: number;

@@ -77,7 +77,11 @@ export interface HttpSettings {
   readonly checksPasswords: boolean;
   /** Set in the `alertmanager` role. `reword` names flags and variables instead of keys. */
   readonly alertmanager?:
-    | { readonly routePrefix: string; readonly reword: (message: string) => string }
+    | {
+        readonly routePrefix: string;
+        readonly isCorsOrigin: (origin: string) => boolean;
+        readonly reword: (message: string) => string;
+      }
     | undefined;
   /** Makes `debug/*`, except heap snapshots, reachable without credentials. */
   readonly pprofEnabled: boolean;

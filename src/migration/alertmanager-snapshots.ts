@@ -111,6 +111,7 @@ export function* readSilences(
       continue;
     }
     const matchers = (matcherSets[0]?.messages(1) ?? record.messages(2)).map(matcherOf);
+    const annotations = record.messages(10).map((pair) => [pair.text(1), pair.text(2)]);
     yield {
       silence: {
         id,
@@ -120,6 +121,7 @@ export function* readSilences(
         plannedEnds: ends,
         author: record.text(8) || "anonymous",
         comment: record.text(9),
+        ...(annotations.length > 0 && { annotations: Object.fromEntries(annotations) }),
       },
       // Any edit made here has a higher counter. Among imports, the last updated silence wins.
       version: { counter: 1, member: String(record.time(5).ms) },

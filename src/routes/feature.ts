@@ -6,6 +6,6 @@ import type { ClusterHandlerStates } from "#delivery/reports/cluster-handler-sta
 
 export interface RouteFeature {
   readonly routes: DefinitionServices["routes"] &
-    Pick<RouteService, "inhibition" | "routedLabels" | "topics">;
+    Pick<RouteService, "inhibition" | "routedLabels" | "routeLabels" | "topics">;
   readonly handlerStates: Pick<ClusterHandlerStates, "read">;
 }

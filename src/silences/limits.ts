@@ -38,7 +38,7 @@ export const RECURRING_SILENCES_AHEAD_MS = DAY_MS;
 /** How often recurring silences create their next occurrences. */
 export const RECURRING_SILENCES_TICK_MS = 10 * 60 * 1000;
 
-/** Maximum characters in a silence's matchers, author and comment together. */
+/** Maximum characters in a silence's matchers, author, comment and annotations together. */
 export const SILENCE_TEXT_MAX = 66_000;
 
 /** A silence that ends with its alerts expires once no firing alert has matched it for this long. */

@@ -48,6 +48,8 @@ export interface SilenceDraft {
   readonly endsByClock?: true;
   readonly author: string;
   readonly comment: string;
+  /** Only Alertmanager's API has these. An edit without the property keeps the old ones. */
+  readonly annotations?: Readonly<Record<string, string>>;
   /** Who created, edited or expired the silence last, if known. Anyone can state any `author`. */
   readonly changedBy?: string;
   /** Equal for the silences that one action has created. They are shown and ended together. */
@@ -149,12 +151,14 @@ export function checkSilence(draft: SilenceDraft, now: Time): string | undefined
     return `a batch has at most ${SILENCE_BATCH_LENGTH_MAX} characters`;
   const isLong = textsOf(draft).join("").length > SILENCE_TEXT_MAX;
   return isLong
-    ? `matchers, author and comment have at most ${SILENCE_TEXT_MAX} characters`
+    ? `matchers, author, comment and annotations have at most ${SILENCE_TEXT_MAX} characters`
     : undefined;
 }
 
-export function textsOf({ matchers, author, comment }: SilenceDraft): readonly string[] {
-  return [author, comment, ...matchers.map(({ name, value }) => name + value)];
+export function textsOf(draft: SilenceDraft): readonly string[] {
+  const { matchers, author, comment, annotations = {} } = draft;
+  const pairs = Object.entries(annotations).flat();
+  return [author, comment, ...pairs, ...matchers.map(({ name, value }) => name + value)];
 }
 
 /** Validates a matcher. Returns an error message or `undefined`. */

@@ -4,7 +4,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import { convert, Integer, listOf, Marker, nanoTime, Text } from "#lib/decoder.ts";
+import { convert, Integer, listOf, Marker, mapOf, nanoTime, Text } from "#lib/decoder.ts";
 import { nanosText } from "#lib/time.ts";
 import { jsonCodec } from "#storage/store.ts";
 import type { RecordKind } from "#storage/stored-records.ts";
@@ -26,6 +26,7 @@ const Row = convert(
     ends: nanoTime(),
     author: Text,
     comment: Text,
+    annotations: Type.Optional(mapOf(Text)),
     changedBy: Type.Optional(Text),
     batch: Type.Optional(Text),
     plannedEnds: nanoTime(),

@@ -44,7 +44,7 @@ describe("errors give the file, the line and the key", () => {
   });
 
   test.each([
-    ["weekdays: ['friday:monday']", "ends before it starts"],
+    ["months: ['march:january']", "ends before it starts"],
     ["days_of_month: ['0']", "expected a value or range"],
     ["days_of_month: ['-1:5']", "ends before it starts"],
     ["times: [{start_time: '9:00', end_time: '17:00'}]", "expected a time from 00:00"],
@@ -83,6 +83,11 @@ test.each([
 
 test.each([
   ["weekdays: ['sunday:monday']", "2027-02-28T12:00Z", true],
+  ["weekdays: ['saturday:sunday']", "2027-02-27T12:00Z", true],
+  ["weekdays: ['saturday:sunday']", "2027-02-28T12:00Z", true],
+  ["weekdays: ['saturday:sunday']", "2027-03-01T12:00Z", false],
+  ["weekdays: ['friday:monday']", "2027-03-01T12:00Z", true],
+  ["weekdays: ['friday:monday']", "2027-03-04T12:00Z", false],
   ["weekdays: [Saturday]", "2027-02-28T12:00Z", false],
   ["days_of_month: ['-2:-1']", "2028-02-28T12:00Z", true],
   ["days_of_month: ['-1']", "2028-02-28T12:00Z", false],

@@ -28,7 +28,11 @@ describe("reader", () => {
   });
 
   test.each([
-    ["a: 1\nwiat:\n  - x", (map) => map, 'a.yml:2: wiat: unsupported key; did you mean "wait"?'],
+    [
+      "a: 1\nwiat:\n  - x",
+      (map) => map,
+      'a.yml:2: wiat: unsupported key; did you mean "wait"? (Kapacitor knows the keys of Alertmanager up to 0.35.1)',
+    ],
     ["\nwait: 5", (map) => map.durationMs("wait"), "a.yml:2: wait: expected a duration"],
     [
       "a:\n  - x\n  - [y]",

@@ -76,6 +76,13 @@ test.each([false, true])("an error names the file that has it (HTML: %p)", (isHt
   );
 });
 
+test("addDuration returns Unix milliseconds, and join takes a list of any values", () => {
+  expect(render('{{ (index .Alerts 0).StartsAt | addDuration "-1.5h" }}')).toBe("1711839600500");
+  expect(render('{{ list 1 "a" 2.5 true | join "," }}')).toBe("1,a,2.5,true");
+  expect(() => render('{{ addDuration "1d" now }}')).toThrow('invalid duration "1d"');
+  expect(() => render('{{ join "," "a" }}')).toThrow("join expects a slice or array, got string");
+});
+
 test("functions cannot build unbounded strings", () => {
   const source =
     '{{ $s := "aaaaaaaa" }}{{ range 99 }}{{ $s = join $s (stringSlice $s $s) }}{{ end }}';

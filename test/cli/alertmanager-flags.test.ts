@@ -4,8 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "smol-toml";
 import { parseFlags } from "#cli/alertmanager/flags.ts";
-import { settingsOf } from "#cli/alertmanager/settings.ts";
+import { roleOptionsOf, settingsOf } from "#cli/alertmanager/settings.ts";
 import { loadConfig } from "#config/load.ts";
+import { CsrfGuard } from "#http/middleware/csrf.ts";
+import { silentLog } from "#lib/log.ts";
 import fc from "../support/fc.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "flags-"));
@@ -30,10 +32,37 @@ test("without flags, only port 9093 is reachable, and the alerts of a dead Prome
   });
 });
 
-test("a flag without an equivalent gives a warning", () => {
-  expect(parseFlags(["--data.retention", "1h"]).warnings).toEqual([
-    "--data.retention has no equivalent and is ignored",
-  ]);
+test.each([
+  "--data.retention 1h",
+  "--auto-gomemlimit",
+  "--no-web.systemd-socket",
+  "--cluster.peer-timeout=5s",
+  "--flag.of-the-next-release 3",
+  "--constructor",
+])("%s gives a warning, and the next flag still counts", (text) => {
+  expect(parseFlags([...text.split(" "), "--config.file", "a.yml"])).toEqual({
+    "config.file": "a.yml",
+    peers: [],
+    warnings: [`${text.split(/[ =]/)[0]} has no equivalent and is ignored`],
+  });
+});
+
+test("--web.cors.origin opens only API v2, and only to origins that match as a whole", () => {
+  const flags = parseFlags(["--web.cors.origin=https://(karma|ui)\\.example"]);
+  const settings = { alertmanager: roleOptionsOf(flags, {}), allowedOrigins: [], publicUrl: "" };
+  const isOpen = (origin, path) => {
+    const request = new Request(`http://localhost${path}`, { headers: { origin } });
+    const response = new Response();
+    new CsrfGuard(settings, silentLog).addCorsHeaders(
+      { request, target: { path }, peer: {} },
+      response,
+    );
+    return response.headers.get("Access-Control-Allow-Origin") === origin;
+  };
+  expect(isOpen("https://karma.example", "/api/v2/silences")).toBe(true);
+  expect(isOpen("https://karma.example.org", "/api/v2/silences")).toBe(false);
+  expect(isOpen("https://karma.example", "/kapacitor/v1/tasks")).toBe(false);
+  expect(() => roleOptionsOf(parseFlags(["--web.cors.origin=("]), {})).toThrow("--web.cors.origin");
 });
 
 test.each([
@@ -62,7 +91,12 @@ test.each([
   ["client certificates", webFlag("tls_server_config: {client_auth_type: RequireAnyClientCert}")],
   ["--cluster.tls-config is not supported", "--cluster.tls-config=tls.yml"],
   ["KAPACITOR_CLUSTER_JOIN_SECRET", "--cluster.peer=b:9094"],
-  ["--web.confg.file", "--web.confg.file=web.yml"],
+  ["--web.confg.file; did you mean --web.config.file?", "--web.confg.file=web.yml"],
+  ["--web.config; did you mean --web.config.file?", "--web.config=web.yml"],
+  ["did you mean --cluster.tls-config?", "--cluster.tls.config=tls.yml"],
+  ["--web.systemd-socket is not supported", "--web.systemd-socket"],
+  ["--config.file needs a value", "--config.file"],
+  ["flags start with --", "-config.file=a.yml"],
 ])("the start is refused with: %s", (error, flag) => {
   expect(() => configOf([flag])).toThrow(error);
 });

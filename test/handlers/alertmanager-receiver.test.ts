@@ -1,9 +1,10 @@
 import { afterAll, afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { createHash, createHmac } from "node:crypto";
+import { createHash, createHmac, generateKeyPairSync } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { compactVerify, decodeJwt } from "jose";
 import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { optionsFor } from "#http/middleware/redact.ts";
@@ -84,6 +85,17 @@ describe("webhook", () => {
     expect(lastJson()).toEqual({ n: 2, to: ["#ops", "firing"], labels: { alertname: "DiskFull" } });
   });
 
+  test("a JSON string in a payload is decoded once, and other text stays as it is", async () => {
+    const payload = {
+      colon: `{{ toJson "Disk full: \\"/var\\"" }}`,
+      digits: '{{ toJson "007" }}',
+      commit: "12e4567",
+      quoted: `"a" and "b"`,
+    };
+    await sent("webhook", { url: http.url, payload, timeout: "9.5s" });
+    expect(lastJson()).toEqual({ ...payload, colon: 'Disk full: "/var"', digits: "007" });
+  });
+
   test("an event without a group is sent as a group of one", async () => {
     await send(handlerOf("webhook", { url: http.url }), { message: "hot", tags: { host: "a" } });
     expect(lastJson().alerts).toMatchObject([
@@ -101,6 +113,14 @@ describe("webhook", () => {
       handlerOf("webhook", { url: http.url, http_config: { bearer_token: "s3cret" } }),
     );
     expect(outcome).toEqual({ kind, error: `webhook answered with status ${status}: bad ***` });
+  });
+
+  test("a 2xx is delivered although its body is cut off, unless the body has the verdict", async () => {
+    const cut = Bun.gzipSync('{"success": true}').subarray(0, -4);
+    http.answer = () => new Response(cut, { headers: { "Content-Encoding": "gzip" } });
+    await sent("webhook", { url: http.url });
+    const chat = handlerOf("rocketchat", { api_url: http.url, token: "t", token_id: "u" });
+    expect((await notify(chat)).kind).toBe("retry");
   });
 
   test("timeout ends an attempt", async () => {
@@ -167,6 +187,37 @@ describe("http_config", () => {
       expect(tokens.received[0].body).toBe("audience=x&grant_type=client_credentials&scope=a+b");
     },
   );
+
+  test("the JWT bearer grant sends a signed assertion, and no client secret", async () => {
+    const tokens = closing(new HttpReceiver());
+    tokens.answer = () => Response.json({ access_token: "t1" });
+    const { privateKey, publicKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+    const oauth2 = {
+      client_id: "id",
+      token_url: tokens.url,
+      grant_type: "urn:ietf:params:oauth:grant-type:jwt-bearer",
+      client_certificate_key: privateKey.export({ type: "pkcs1", format: "pem" }),
+      client_certificate_key_id: "k1",
+      signature_algorithm: "RS384",
+      claims: { team: "db" },
+    };
+    expect(await notify(hook({ oauth2 }))).toEqual(SENT);
+    expect(last().headers.authorization).toBe("Bearer t1");
+    const { assertion, ...form } = Object.fromEntries(new URLSearchParams(tokens.received[0].body));
+    expect(form).toEqual({ grant_type: oauth2.grant_type });
+    const signed = await compactVerify(assertion, publicKey);
+    expect(signed.protectedHeader).toEqual({ alg: "RS384", typ: "JWT", kid: "k1" });
+    expect(decodeJwt(assertion)).toMatchObject({
+      iss: "id",
+      sub: "id",
+      aud: tokens.url,
+      team: "db",
+    });
+    expect(await notify(hook({ oauth2: { ...oauth2, client_certificate_key: "x" } }))).toEqual({
+      kind: "rejected",
+      error: expect.stringContaining("client_certificate_key is not an RSA private key"),
+    });
+  });
 
   test.each([302, 303])(
     "the target of a %d is fetched without the notification",
@@ -425,6 +476,53 @@ describe("services", () => {
     expect(last().headers.authorization).toBe("Bearer t");
     http.answer = () => Response.json({ ok: false, error: "ratelimited" });
     expect((await notify(handler)).kind).toBe("slower");
+  });
+
+  test.each([
+    [false, false, ["post", "reply to 1", "reply to 1"]],
+    [true, false, ["post", "update 1", "reply to 1", "update 1", "reply to 1"]],
+    [false, true, ["post", "reply to 1", "reply to 2"]],
+    [true, true, ["post", "update 1", "post", "update 3", "reply to 3"]],
+  ])(
+    "Slack replies in the thread, with update_message %p and a deleted message %p",
+    async (update_message, isDeleted, expected) => {
+      http.answer = ({ body }) => {
+        const { thread_ts, ts } = JSON.parse(body);
+        if (isDeleted && ts === "1")
+          return Response.json({ ok: false, error: "message_not_found" });
+        const own = String(http.received.length);
+        const message = { ts: own, ...(!(isDeleted && thread_ts === "1") && { thread_ts }) };
+        return Response.json({ ok: true, channel: "C1", ts: own, message });
+      };
+      const config = { app_url: `${http.url}/chat.postMessage`, app_token: "t", update_message };
+      const handler = handlerOf("slack", { ...config, post_updates_to_thread: true });
+      let kept: string | undefined;
+      const incident = {
+        threadId: () => kept,
+        keepThread(id) {
+          kept = id;
+        },
+      };
+      for (const alert of [FIRING, FIRING, RESOLVED]) {
+        const { event } = delivery({ kind: "route-group", groupNotification: group([alert]) });
+        const sending = { event, previousLevel: 0, incident };
+        expect(await handler.send(sending, new AbortController().signal)).toMatchObject(SENT);
+      }
+      const requests = http.received.map(({ body }) => {
+        const { thread_ts, ts } = JSON.parse(body);
+        return ts ? `update ${ts}` : thread_ts ? `reply to ${thread_ts}` : "post";
+      });
+      expect(requests).toEqual(expected);
+    },
+  );
+
+  test("Rocket.Chat's message_text and incident.io's metadata are templates", async () => {
+    http.answer = () => Response.json({ success: true });
+    const account = { api_url: http.url, token: "t", token_id: "u" };
+    await sent("rocketchat", { ...account, message_text: "{{ .Status }}" });
+    expect(lastJson().text).toBe("firing");
+    await sent("incidentio", { url: http.url, metadata: { env: "{{ .CommonLabels.env }}" } });
+    expect(lastJson().metadata).toEqual({ env: "prod" });
   });
 
   test("PagerDuty v2", async () => {

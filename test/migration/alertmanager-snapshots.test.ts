@@ -49,12 +49,16 @@ test("a log that is cut at any byte yields its whole, unexpired entries and then
 test("a silence with one matcher set is read, and one for certain receivers is not widened", () => {
   const set = { 1: { 1: 3, 2: "job", 3: "db.*" } };
   const [one, other] = readSilences(
-    Buffer.concat([recordOf({ 1: "a", 11: set }), recordOf({ 1: "b", 11: set, 12: set })]),
+    Buffer.concat([
+      recordOf({ 1: "a", 10: { 1: "ticket", 2: "OPS-1" }, 11: set }),
+      recordOf({ 1: "b", 11: set, 12: set }),
+    ]),
     NOW,
   );
   expect(one.silence.matchers).toEqual([
     { name: "tag:job", value: "db.*", isRegex: true, isEqual: false },
   ]);
+  expect(one.silence.annotations).toEqual({ ticket: "OPS-1" });
   expect(other).toEndWith("receiver matchers are not supported");
 });
 

@@ -188,7 +188,8 @@ describe("a new silence is checked", () => {
     [{ starts: at(-2), ends: at(1) }, undefined],
     [{ author: "" }, "a silence needs an author"],
     [{ comment: long.slice(100) }, undefined],
-    [{ comment: `${long}x` }, "author and comment have at most 66000 characters"],
+    [{ comment: `${long}x` }, "comment and annotations have at most 66000 characters"],
+    [{ annotations: { note: long } }, "comment and annotations have at most 66000 characters"],
   ])("%j", (overrides, want) => {
     const problem = checkSilence(draft(overrides), at(0));
     if (want === undefined) expect(problem).toBeUndefined();

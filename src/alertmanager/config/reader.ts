@@ -6,7 +6,7 @@
  */
 
 import { suggest } from "#lib/did-you-mean.ts";
-import { MILLISECOND, parsePrometheusDuration } from "#lib/duration.ts";
+import { MILLISECOND, parseGoDuration, parsePrometheusDuration } from "#lib/duration.ts";
 import { readUserText, TextError } from "#lib/formats/user-text.ts";
 import { LineError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { isRecord } from "#lib/is-record.ts";
@@ -72,6 +72,7 @@ export type ConfigJson = string | readonly ConfigJson[] | { readonly [key: strin
 
 const TRUE = /^(y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON)$/;
 const FALSE = /^(n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/;
+const NEWEST_KEYS = "(Kapacitor knows the keys of Alertmanager up to 0.35.1)";
 const KIND_NAMES = { text: "a string", list: "a list", map: "a map" } as const;
 
 /** A value with its position. Every getter throws `ConfigError` for a value of another type. */
@@ -127,6 +128,12 @@ export class ConfigValue {
     return Number(BigInt(ns) / BigInt(MILLISECOND));
   }
 
+  /** Also reads Go's form, such as `1.5s`, which Alertmanager takes for the keys of integrations. */
+  anyDurationMs(): number {
+    const ns = parseGoDuration(this.#scalar("a duration such as 30s, 5m or 1h30m"));
+    return ns === undefined ? this.durationMs() : Math.max(0, Math.ceil(Number(ns) / MILLISECOND));
+  }
+
   list(): readonly ConfigValue[] {
     if (this.isEmpty) return [];
     if (this.#tree.kind !== "list") return this.#expected("a list");
@@ -154,7 +161,8 @@ export class ConfigValue {
     const entries = this.entries();
     const known: readonly string[] = keys;
     for (const [key, value] of entries) {
-      if (!known.includes(key)) value.fail(`unsupported key; ${suggest(key, known)}`);
+      if (!known.includes(key))
+        value.fail(`unsupported key; ${suggest(key, known)} ${NEWEST_KEYS}`);
     }
     return new ConfigMap(this, entries);
   }

@@ -29,7 +29,7 @@ function readPeriod(value: ConfigValue): Period {
   return {
     zone: zone === "Local" ? Intl.DateTimeFormat().resolvedOptions().timeZone : zone,
     minutes: map.get("times")?.list().map(readTimes),
-    weekdays: readRanges(map.get("weekdays"), "monday:friday", (text) => place(WEEKDAYS, text, 0)),
+    weekdays: map.get("weekdays")?.list().flatMap(readWeekdays),
     days: map.get("days_of_month")?.list().map(readDays),
     months: readRanges(map.get("months"), "january:march", monthOf),
     years: readRanges(map.get("years"), "2030:2032", integerOf),
@@ -59,6 +59,16 @@ function readRanges(
     const range = readRange(value, example, parse);
     return range[0] <= range[1] ? range : value.fail("the range ends before it starts");
   });
+}
+
+/** A range may wrap around the end of the week, as in `friday:monday`. */
+function readWeekdays(value: ConfigValue): readonly Range[] {
+  const [first, last] = readRange(value, "monday:friday", (text) => place(WEEKDAYS, text, 0));
+  if (first <= last) return [[first, last]];
+  return [
+    [first, WEEKDAYS.length - 1],
+    [0, last],
+  ];
 }
 
 function readDays(value: ConfigValue): Range {

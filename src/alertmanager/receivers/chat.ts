@@ -1,6 +1,7 @@
 /** The keys of the integrations with Discord, Microsoft Teams, Telegram and Webex. */
 
 import {
+  duration,
   flag,
   integer,
   marked,
@@ -62,6 +63,7 @@ export const telegram = {
       message: templateOr("telegram.default.message"),
       disable_notifications: flag(false),
       parse_mode: oneOf(["HTML", "Markdown", "MarkdownV2", ""], "HTML"),
+      timeout: duration(),
       http_config: nested(HTTP_CONFIG),
     },
     (_values, map) => {

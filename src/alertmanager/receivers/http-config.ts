@@ -18,6 +18,7 @@ import {
   text,
   textMap,
   texts,
+  tree,
   url,
 } from "./fields.ts";
 
@@ -88,6 +89,8 @@ function checkProxy(config: ConnectionConfig, map: ConfigMap): void {
     map.fail("requires proxy_url or proxy_from_environment", "proxy_connect_header");
 }
 
+export const JWT_GRANT = "urn:ietf:params:oauth:grant-type:jwt-bearer";
+
 const OAUTH2 = shape(
   {
     client_id: required(text()),
@@ -95,9 +98,20 @@ const OAUTH2 = shape(
     scopes: texts,
     token_url: required(url()),
     endpoint_params: marked("secret", textMap),
+    grant_type: oneOf(["", "client_credentials", JWT_GRANT], ""),
+    client_certificate_key: secret,
+    client_certificate_key_id: text(),
+    signature_algorithm: oneOf(["", "RS256", "RS384", "RS512"], ""),
+    iss: text(),
+    audience: text(),
+    claims: tree,
     ...CONNECTION,
   },
-  checkProxy,
+  (config, map) => {
+    if (config.grant_type === JWT_GRANT && config.client_certificate_key === undefined)
+      map.fail("requires client_certificate_key or client_certificate_key_file", "grant_type");
+    checkProxy(config, map);
+  },
 );
 export type OAuth2Config = Static<typeof OAUTH2>;
 

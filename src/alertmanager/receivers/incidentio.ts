@@ -1,6 +1,15 @@
 /** The keys of `incidentio_configs`. */
 
-import { duration, integer, nested, required, secret, secretUrl, shape } from "./fields.ts";
+import {
+  duration,
+  integer,
+  nested,
+  required,
+  secret,
+  secretUrl,
+  shape,
+  templateMap,
+} from "./fields.ts";
 import { HTTP_CONFIG } from "./http-config.ts";
 
 export const incidentio = {
@@ -10,6 +19,7 @@ export const incidentio = {
       url: required(secretUrl),
       alert_source_token: secret,
       max_alerts: integer,
+      metadata: templateMap(),
       timeout: duration(),
       http_config: nested(HTTP_CONFIG),
     },

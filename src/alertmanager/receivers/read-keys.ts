@@ -71,7 +71,7 @@ function readValue(
     case "integer":
       return map.integer(key) ?? initial;
     case "duration":
-      return map.durationMs(key) ?? initial;
+      return map.get(key)?.anyDurationMs() ?? initial;
     case "texts":
       return map.texts(key);
     case "text-map":

@@ -41,6 +41,7 @@ export const rocketchat = {
     token_id: required(secret),
     channel: template(),
     color: template('{{ if eq .Status "firing" }}red{{ else }}green{{ end }}'),
+    message_text: template(),
     title: templateOr("rocketchat.default.title"),
     title_link: templateOr("rocketchat.default.titlelink"),
     text: templateOr("rocketchat.default.text"),

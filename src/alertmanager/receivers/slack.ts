@@ -92,10 +92,11 @@ export const slack = {
       actions: listOf(ACTION),
       mrkdwn_in: texts,
       update_message: flag(false),
+      post_updates_to_thread: flag(false),
       timeout: duration(),
       http_config: nested(HTTP_CONFIG),
     },
-    ({ api_url, app_token, update_message }, map) => {
+    ({ api_url, app_token, post_updates_to_thread, update_message }, map) => {
       checkExclusive(map, ["api_url", "api_url_file", "app_token", "app_token_file"]);
       if (api_url === undefined && app_token === undefined)
         map.fail("set api_url or app_token, or slack_api_url or slack_app_token in global");
@@ -106,6 +107,8 @@ export const slack = {
         !isReference(api_url.value);
       if (update_message && isWebhook)
         map.fail("a webhook cannot update messages; use app_token", "update_message");
+      if (post_updates_to_thread && isWebhook)
+        map.fail("a webhook cannot reply in threads; use app_token", "post_updates_to_thread");
     },
   ),
 };

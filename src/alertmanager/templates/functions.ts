@@ -1,9 +1,11 @@
 /** The functions that Alertmanager adds to Go's templates. */
 
 import type { Labels } from "#alert/events/group-notification.ts";
+import { parseGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { type Time, timeDifference, ZERO_TIME } from "#lib/time.ts";
+import { addDuration, type Time, timeDifference, ZERO_TIME } from "#lib/time.ts";
 import { numberOf, of, ofText, textOf, timeOf } from "#template/arguments.ts";
+import { display } from "#template/format.ts";
 import { type TemplateFunction, type TemplateFunctions, writeJson } from "#template/functions.ts";
 import { humanizeDuration } from "#template/humanize.ts";
 import { zoneOf } from "#template/methods.ts";
@@ -12,7 +14,7 @@ import { ValueError } from "#template/template-error.ts";
 import { formatLayout } from "#template/time-layout.ts";
 import { GoDuration, GoTime, kindOf, propertyOf, SafeText, typeName } from "#template/values.ts";
 import { compileRegex, type Regex } from "#tick/lambda/regex.ts";
-import { checkLength, joined, stringsOf } from "./data.ts";
+import { checkLength, joined } from "./data.ts";
 
 /** What the functions need to know about the notification that is being rendered. */
 export interface RenderContext {
@@ -22,13 +24,18 @@ export interface RenderContext {
 
 export function notificationFunctions(context: () => RenderContext): TemplateFunctions {
   return {
+    addDuration: of(2, ([text, time]) => {
+      const [duration, { ms, ns }] = [parseGoDuration(textOf(text)), timeOf(time)];
+      if (duration !== undefined) return addDuration(ms, ns, duration).ms;
+      throw new ValueError(`invalid duration ${JSON.stringify(text)}`);
+    }),
     append: variadic(1, ([list, ...items]) => bounded(appended(list, items))),
     base64decode: ofText(decodeBase64),
     base64encode: ofText(encodeBase64),
     date: of(2, ([layout, time]) => formatLayout(timeOf(time), textOf(layout))),
     dict: variadic(0, (items) => bounded(dict(items))),
     humanizeDuration: of(1, ([seconds]) => humanizeDuration(numberOf(seconds))),
-    join: of(2, ([separator, strings]) => joined(stringsOf(strings), textOf(separator))),
+    join: of(2, ([separator, list]) => joined(itemTexts(list), textOf(separator))),
     list: variadic(0, (items) => bounded([...items])),
     match: of(2, ([pattern, text]) => regexOf(pattern).test(textOf(text))),
     mustToDate: of(2, ([layout, text]) => {
@@ -92,6 +99,13 @@ function appended(list: unknown, items: readonly unknown[]): readonly unknown[] 
   const v = kindOf(list);
   if (v.kind === "slice") return [...v.value, ...items];
   throw new ValueError(`wrong type for value; expected []interface {}; got ${typeName(list)}`);
+}
+
+function itemTexts(list: unknown): readonly string[] {
+  const v = kindOf(list);
+  if (v.kind === "nil") return [];
+  if (v.kind === "slice") return v.value.map(display);
+  throw new ValueError(`join expects a slice or array, got ${typeName(list)}`);
 }
 
 function dict(items: readonly unknown[]): object {

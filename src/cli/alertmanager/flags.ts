@@ -1,7 +1,7 @@
 /** Alertmanager's command line. */
 
 import { readFileSync } from "node:fs";
-import { parseArgs } from "node:util";
+import { intendedName } from "#lib/did-you-mean.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 
 const SUPPORTED = {
@@ -11,6 +11,7 @@ const SUPPORTED = {
   "web.external-url": "URL for the links in notifications.",
   "web.route-prefix": "Path under which everything is served too.",
   "web.config.file": "File with the TLS settings.",
+  "web.cors.origin": "Regular expression for the origins that may call /api/v2 from a browser.",
   "cluster.listen-address": "Address for cluster traffic. Default: 0.0.0.0:9094.",
   "cluster.advertise-address": "Address that other members connect to.",
   "cluster.peer": "Cluster address of a member. Can be repeated.",
@@ -27,24 +28,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   "web.systemd-socket": "use --web.listen-address",
 };
 
-const IGNORED = `alerts.gc-interval alerts.per-alertname-limit auto-gomemlimit.ratio
-  cluster.gossip-interval cluster.peer-timeout
-  cluster.peers-resolve-timeout cluster.probe-interval cluster.probe-timeout
-  cluster.pushpull-interval cluster.reconnect-interval
-  cluster.settle-timeout cluster.tcp-timeout data.maintenance-interval data.retention
-  dispatch.maintenance-interval dispatch.start-delay enable-feature log.format
-  silences.max-silence-size-bytes silences.max-silences web.get-concurrency web.timeout
-  web.ui-path`.split(/\s+/);
-
-const SWITCHES = [
-  "cluster.allow-insecure-public-advertise-address-discovery",
-  "log.silences",
-  "web.systemd-socket",
-  "version",
-  "help",
-  "help-long",
-  "help-man",
-];
+const KNOWN = [...Object.keys({ ...SUPPORTED, ...REFUSED }), "help", "version"];
 
 export const USAGE = `Usage: alertmanager [flags]
 
@@ -70,31 +54,48 @@ function expandFile(arg: string, index: number, args: readonly string[]): readon
   return lines.filter((line) => line.trim() !== "" && !line.startsWith("#"));
 }
 
-/** Throws `Error` for a flag that is refused, or that Alertmanager does not have. */
+/** Alertmanager has no positional arguments, so a word after a flag is its value. */
+function* flagsIn(args: readonly string[]): Generator<[name: string, value: string | undefined]> {
+  for (let i = 0; i < args.length; i++) {
+    const arg = args[i] === "-h" ? "--help" : (args[i] ?? "");
+    if (arg === "--") continue;
+    const [, name, joined] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+    if (name === undefined)
+      throw new Error(`unexpected argument ${JSON.stringify(arg)}; flags start with --`);
+    const isSeparate = joined === undefined && args[i + 1]?.startsWith("-") === false;
+    yield [name, isSeparate ? args[++i] : joined];
+  }
+}
+
+/**
+ * An unknown flag may be from a newer Alertmanager, so it only gives a warning. Throws `Error` for a
+ * refused flag, and for one that looks like a misspelt or shortened known flag.
+ */
 export function parseFlags(args: readonly string[]): Flags | "help" | "version" {
-  const options = Object.fromEntries([
-    ...[...Object.keys({ ...SUPPORTED, ...REFUSED }), ...IGNORED].map((name) => [
-      name,
-      { type: "string" },
-    ]),
-    ...SWITCHES.flatMap((name) => [name, `no-${name}`]).map((name) => [name, { type: "boolean" }]),
-    ["help", { type: "boolean", short: "h" }],
-  ]);
   const values: Record<string, string> = {};
   const peers: string[] = [];
   const warnings: string[] = [];
-  for (const token of parseArgs({ args: args.flatMap(expandFile), options, tokens: true }).tokens) {
-    if (token.kind !== "option") continue;
-    const { name, value = "true" } = token;
-    if (name.startsWith("help")) return "help";
+  for (const [name, value] of flagsIn(args.flatMap(expandFile))) {
+    if (/^help(-long|-man)?$/.test(name)) return "help";
     if (name === "version") return name;
-    if (name in REFUSED && value !== "")
+    if (!KNOWN.includes(name)) {
+      const intended = intendedName(name, KNOWN) ?? KNOWN.find((one) => isShortFor(name, one));
+      if (intended) throw new Error(`unknown flag --${name}; did you mean --${intended}?`);
+    }
+    if (Object.hasOwn(REFUSED, name) && value !== "")
       throw new Error(`--${name} is not supported: ${REFUSED[name]}`);
-    if (name === "cluster.peer") peers.push(value);
+    if (!Object.hasOwn(SUPPORTED, name))
+      warnings.push(`--${name} has no equivalent and is ignored`);
+    else if (value === undefined) throw new Error(`--${name} needs a value`);
+    else if (name === "cluster.peer") peers.push(value);
     else if (name in values)
       warnings.push(`--${name}=${value} is ignored: only the first value counts`);
-    else if (name in SUPPORTED) values[name] = value;
-    else warnings.push(`--${name} has no equivalent and is ignored`);
+    else values[name] = value;
   }
   return { ...values, peers: peers.filter(Boolean), warnings };
+}
+
+/** Such as `--web.config`, which older exporters have, for `--web.config.file`. */
+function isShortFor(name: string, known: string): boolean {
+  return known.startsWith(`${name}.`) || known.startsWith(`${name}-`);
 }

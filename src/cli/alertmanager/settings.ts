@@ -8,6 +8,7 @@ import { type Environment, hasVariable } from "#config/environment.ts";
 import type { AlertmanagerRole } from "#daemon/run-options.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import { splitAtPort } from "#lib/host-port.ts";
+import { compileRegex, regexError } from "#tick/lambda/regex.ts";
 import type { Flags } from "./flags.ts";
 import { withFlagNames } from "./setting-names.ts";
 import { readWebConfig } from "./web-config.ts";
@@ -80,6 +81,7 @@ export function roleOptionsOf(flags: Flags, environment: Environment): Alertmana
     throw new Error("--cluster.reconnect-timeout must be a duration, such as 5m");
   return {
     routePrefix: routePrefixOf(flags),
+    isCorsOrigin: originTest(flags["web.cors.origin"] ?? ""),
     clusterLabel: flags["cluster.label"] ?? "",
     peerName: flags["cluster.peer-name"] ?? "",
     reconnectTimeoutMs: milliseconds(timeout) || Number.POSITIVE_INFINITY,
@@ -89,6 +91,15 @@ export function roleOptionsOf(flags: Flags, environment: Environment): Alertmana
       separateRpcAddress(addressOf("cluster.peer", address), flags, environment),
     reword: withFlagNames,
   };
+}
+
+function originTest(pattern: string): (origin: string) => boolean {
+  if (pattern === "") return () => false;
+  const anchored = `^(?:${pattern})$`;
+  const error = regexError(pattern) ?? regexError(anchored);
+  if (error !== undefined) throw new Error(`--web.cors.origin: ${error}`);
+  const regex = compileRegex(anchored);
+  return (origin) => regex.test(origin);
 }
 
 /** Scales the defaults down for a small pod. The Helm chart's volume has 50 MiB. */

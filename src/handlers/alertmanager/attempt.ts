@@ -167,8 +167,10 @@ export class Attempt {
 function structured(text: string): unknown {
   // JSON is the common case, and parses much faster than YAML.
   const json = parseJson(text);
+  // A commit hash such as 12e4567 is a number that no float holds.
+  if (json.ok) return Math.abs(Number(text)) === Infinity ? text : json.value;
   try {
-    const value = json.ok ? json.value : parseYaml(text);
+    const value = parseYaml(text);
     const isComment = value === null && text.includes("#");
     return typeof value === "string" || isComment ? text : value;
   } catch {

@@ -40,11 +40,15 @@ export function incidentio(config: ConfigOf<"incidentio">): IntegrationSender {
     rules: { service: "incident.io" },
     build(attempt) {
       const { max_alerts } = config;
-      const { group, now } = max_alerts === 0 ? attempt : attempt.withFirstAlerts(max_alerts);
+      const shown = max_alerts === 0 ? attempt : attempt.withFirstAlerts(max_alerts);
+      const { group, now } = shown;
       const url = checkedUrl("url", attempt.value(config.url));
       const token = attempt.secret(config.alert_source_token);
       const headers = token === "" ? {} : { Authorization: `Bearer ${token}` };
-      const truncated = attempt.group.alerts.length - group.alerts.length;
+      const extra = {
+        truncatedAlerts: attempt.group.alerts.length - group.alerts.length,
+        ...(config.metadata.size > 0 && { metadata: shown.texts(config.metadata) }),
+      };
       for (const [key, { atMs }] of unfinished) {
         if (now.ms - atMs <= RESUME_WITHIN_MS) break;
         unfinished.delete(key);
@@ -53,7 +57,7 @@ export function incidentio(config: ConfigOf<"incidentio">): IntegrationSender {
       const accepted = new Set(before?.accepted.intersection(new Set(group.alerts.map(stateOf))));
       const rest = group.alerts.filter((alert) => !accepted.has(stateOf(alert)));
       const countMin = before?.hasInvalidPart ? PARTS_AFTER_REJECTION : 1;
-      const parts = partsOf(group, rest.length > 0 ? rest : group.alerts, truncated, countMin);
+      const parts = partsOf(group, rest.length > 0 ? rest : group.alerts, extra, countMin);
       const progress: Progress = { atMs: now.ms, accepted, hasInvalidPart: false };
       // Keeps the oldest entry first.
       unfinished.delete(group.groupKey);
@@ -86,10 +90,10 @@ function stateOf({ fingerprint, startsAt, status }: NotifiedAlert): string {
 function partsOf(
   group: GroupNotification,
   alerts: readonly NotifiedAlert[],
-  truncatedAlerts: number,
+  extra: object,
   countMin = 1,
 ): readonly Part[] {
-  const own = { status: statusOf(group), version: "1", groupKey: group.groupKey, truncatedAlerts };
+  const own = { status: statusOf(group), version: "1", groupKey: group.groupKey, ...extra };
   const body = `${encodePlainJson({ ...dataJson({ ...group, alerts }), ...own })}\n`;
   const needed = Math.max(countMin, Math.ceil(Buffer.byteLength(body) / BODY_LIMIT));
   const count = Math.min(alerts.length, needed);
@@ -97,6 +101,6 @@ function partsOf(
   const size = Math.ceil(alerts.length / count);
   const parts: Part[] = [];
   for (let first = 0; first < alerts.length; first += size)
-    parts.push(...partsOf(group, alerts.slice(first, first + size), truncatedAlerts));
+    parts.push(...partsOf(group, alerts.slice(first, first + size), extra));
   return parts;
 }

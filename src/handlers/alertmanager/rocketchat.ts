@@ -55,6 +55,7 @@ export function rocketchat(config: ConfigOf<"rocketchat">): IntegrationSender {
       });
       const message = withoutEmpty({
         channel: attempt.strictText(config.channel),
+        text: attempt.text(config.message_text),
         emoji: attempt.text(config.emoji),
         avatar: attempt.text(config.icon_url),
         attachments: [attachment],

@@ -3,7 +3,7 @@
 import { SENT } from "#alert/handlers/outcome.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { truncate } from "#lib/formats/truncate.ts";
-import { postedIn, updateRequest } from "../chat/slack-api.ts";
+import { isOutsideThread, postedIn, postRequest, updateRequest } from "../chat/slack-api.ts";
 import {
   decodeMessageId,
   encodeMessageId,
@@ -17,7 +17,7 @@ import { CONTRACT, channelLane, describedAttachment, mentionText } from "../kind
 import { sectionElements } from "../options/section-reader.ts";
 import { afterSuccess, withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
-import { checkedUrl, httpSender, type IntegrationSender } from "./sender.ts";
+import { checkedUrl, httpSender, type IntegrationSender, type Step } from "./sender.ts";
 
 type Config = ConfigOf<"slack">;
 
@@ -47,7 +47,8 @@ export function slack(config: Config): IntegrationSender {
       });
       if (delivery.edit) return stateUpdate(to, app, delivery, render) ?? SENT;
       const post = slackRequest(to, app, delivery, render);
-      if (!config.update_message || app?.flag("threads")) return [post];
+      const { post_updates_to_thread: replies, update_message: updates } = config;
+      if (!(replies || updates) || app?.flag("threads")) return [post];
       const remembered = afterSuccess(post, (response) => {
         const posted = postedIn(response);
         if (posted !== undefined) incident?.keepThread(encodeMessageId(to, posted));
@@ -55,6 +56,17 @@ export function slack(config: Config): IntegrationSender {
       });
       const earlier = decodeMessageId(to, incident?.threadId());
       if (earlier === undefined) return [remembered];
+      const reply = (): Step => {
+        const { fields } = render(delivery.message, false);
+        const inThread = { ...fields, channel: earlier.channel, thread_ts: earlier.ts };
+        return afterSuccess(postRequest(to, undefined, inThread), (response) => {
+          // If the first message was deleted, the reply is outside any thread, and starts a new one.
+          const posted = isOutsideThread(response) ? postedIn(response) : undefined;
+          if (posted !== undefined) incident?.keepThread(encodeMessageId(to, posted));
+          return [];
+        });
+      };
+      if (!updates) return reply();
       const { fields } = withButtons(app, incident, delivery.message, render);
       const update = afterSuccess(updateRequest(to, earlier, fields), () => {
         // The notification has overwritten the notes about acknowledgements and silences.
@@ -62,7 +74,7 @@ export function slack(config: Config): IntegrationSender {
         return [];
       });
       // Somebody may have deleted the message.
-      return [{ ...update, fallback: () => remembered }];
+      return { ...update, fallback: () => remembered, ...(replies && { next: reply }) };
     },
   });
 }

@@ -7,13 +7,13 @@ import { alertView, copyOfLabels, isFromPrometheus } from "#alert/message/alert-
 import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { labelsOf as promLabelsOf } from "#alertmanager/labels.ts";
 import { routedId } from "#alertmanager/routed-topics.ts";
-import { groupLabelsOf } from "#alertmanager/routes.ts";
+import { groupKeyOf, groupLabelsOf, type Route } from "#alertmanager/routes.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { AlertmanagerAlert, AlertmanagerGroup, AlertQuery } from "#api/alertmanager.ts";
 import { EVENTS_LISTED_MAX } from "#incidents/limits.ts";
 import { findAlerts, type ListedAlert } from "#incidents/list/find-alerts.ts";
 import { compareBytes, sorted } from "#lib/formats/json.ts";
-import { formatTime } from "#lib/time.ts";
+import { formatTime, parseTime, ZERO_TIME } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
 import { inhibitionOf } from "#routes/inhibition.ts";
@@ -23,14 +23,14 @@ import { badRequest } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import type { Services } from "../services.ts";
 import { parseFilter } from "./filter.ts";
-import { type Destination, routingOf } from "./routing.ts";
+import { type Destination, receiverMatch, routingOf } from "./routing.ts";
 
 type Uses = Services<"alerts" | "prometheus" | "routes" | "silences">;
 
 export interface RoutedAlert {
   readonly alert: Sent<AlertmanagerAlert>;
   readonly labels: Labels;
-  /** Only those that the query's `receiver` selects. */
+  /** Only those whose receiver the query selects. */
   readonly destinations: readonly Destination[];
 }
 
@@ -44,7 +44,8 @@ export async function selectAlerts(
 ): Promise<readonly RoutedAlert[]> {
   const { active = true, inhibited = true, silenced = true } = query;
   const passesFilter = coverageOf({ matchers: parseFilter(query.filter) });
-  const isWanted = receiverTest(query.receiver ?? "");
+  const hasName = receiverTest(query.receiver ?? "");
+  const hasLabels = receiverMatch(query.receiver_matchers, services);
   const [firing, routing, inhibition] = await Promise.all([
     findAlerts({ pattern: "", minLevel: INFO }, () => true, services),
     routingOf(services),
@@ -65,7 +66,7 @@ export async function selectAlerts(
     if ((isSilenced && !silenced) || (source && !inhibited)) continue;
     if (!isSilenced && !source && !active) continue;
     const all = routing.destinationsOf(found);
-    const destinations = all.filter(isWanted);
+    const destinations = all.filter((one) => hasName(one) && hasLabels(one.receiver));
     if (destinations.length === 0) continue;
     const shown = routed?.[RESERVED_LABELS.id] ? promLabelsOf(routed) : undefined;
     const labels = shown ?? labelsOf(found, copyOfLabels(found.topic, found.state));
@@ -85,7 +86,7 @@ export async function selectAlerts(
 export function groupsOf(
   alerts: readonly RoutedAlert[],
   { muted = true }: AlertQuery,
-  { clock }: Uses,
+  services: Uses,
 ): Sent<AlertmanagerGroup>[] {
   type Group = Destination & { labels: Labels; alerts: Set<RoutedAlert> };
   const groups = new Map<string, Group>();
@@ -101,15 +102,38 @@ export function groupsOf(
   return [...groups]
     .sort(([a], [b]) => compareBytes(a, b))
     .flatMap(([, { alerts: members, labels, receiver: name, route }]) => {
-      const mutedBy = route === undefined ? [] : mutingIntervals(route, clock.now().ms);
+      const mutedBy = route === undefined ? [] : mutingIntervals(route, services.clock.now().ms);
       if (mutedBy.length > 0 && !muted) return [];
       const listed = [...members].map(({ alert }) =>
         mutedBy.length === 0
           ? alert
           : { ...alert, status: { ...alert.status, state: "suppressed" as const, mutedBy } },
       );
-      return { labels, receiver: { name }, alerts: listed };
+      const routeLabels = route ? routeLabelsOf(route, labels, listed, services) : {};
+      return { labels, routeLabels, receiver: { name }, alerts: listed };
     });
+}
+
+function routeLabelsOf(
+  route: Route,
+  groupLabels: Labels,
+  listed: readonly Sent<AlertmanagerAlert>[],
+  { routes, settings }: Uses,
+): Labels {
+  if (Object.keys(route.labels).length === 0) return {};
+  const alerts = listed.map(
+    ({ annotations, fingerprint, generatorURL = "", labels, startsAt }) => ({
+      annotations,
+      fingerprint,
+      generatorURL,
+      labels,
+      status: "firing" as const,
+      startsAt: parseTime(startsAt) ?? ZERO_TIME,
+      endsAt: ZERO_TIME,
+    }),
+  );
+  const group = { receiver: route.receiver, groupKey: groupKeyOf(route, groupLabels), groupLabels };
+  return routes.routeLabels(route, { ...group, externalURL: settings.publicUrl, alerts });
 }
 
 function receiverTest(pattern: string): (destination: Destination) => boolean {

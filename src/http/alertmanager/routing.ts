@@ -5,16 +5,21 @@
 
 import { stringify } from "yaml";
 import { eventOf } from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { OK } from "#alert/level.ts";
 import { type GroupPolicy, readGroup } from "#alert/options/group-policy.ts";
 import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topics/topic-table.ts";
+import { labelValue } from "#alertmanager/matchers.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
 import type { ListedAlert } from "#incidents/list/find-alerts.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { RESERVED_LABELS } from "#matchers/names.ts";
+import { compileMatcher } from "#matchers/matcher.ts";
+import { labelOf, RESERVED_LABELS } from "#matchers/names.ts";
+import { compileRegex } from "#tick/lambda/regex.ts";
 import type { Services } from "../services.ts";
+import { parseFilter } from "./filter.ts";
 
 type Uses = Services<"alerts" | "routes">;
 
@@ -80,6 +85,23 @@ export async function routingOf(services: Uses): Promise<Routing> {
       return (await import("#alertmanager/config/redact.ts")).redactedText(config.source);
     },
   };
+}
+
+/** Every receiver has the label `name`. */
+export function receiverLabels(name: string, { routes }: Uses): Labels {
+  return { ...routes.config?.receivers.get(name)?.labels, name };
+}
+
+/** Compiles the parameter `receiver_matchers`. Throws 400 for an invalid matcher. */
+export function receiverMatch(
+  texts: readonly string[] | undefined,
+  services: Uses,
+): (name: string) => boolean {
+  const tests = parseFilter(texts).map((matcher) => {
+    const [label, test] = [labelOf(matcher.name), compileMatcher(matcher, compileRegex)];
+    return (name: string) => test(labelValue(receiverLabels(name, services), label));
+  });
+  return (name) => tests.every((test) => test(name));
 }
 
 function routeOf(

@@ -11,7 +11,7 @@ import { badRequest } from "../errors.ts";
 import { parseApiTime } from "./time.ts";
 
 export function silenceJson(silence: Silence, now: Time): AlertmanagerSilence {
-  const { id, matchers, starts, ends, author, comment } = silence;
+  const { id, matchers, starts, ends, author, comment, annotations = {} } = silence;
   const state = silenceStatus(silence, now);
   // The time of an edit is not stored.
   const updated = { pending: now, active: starts, expired: ends }[state];
@@ -29,6 +29,7 @@ export function silenceJson(silence: Silence, now: Time): AlertmanagerSilence {
     updatedAt: formatTime(updated.ms, updated.ns),
     createdBy: author,
     comment,
+    ...(Object.keys(annotations).length > 0 && { annotations }),
   };
 }
 
@@ -70,6 +71,7 @@ export function silenceDraftOf(body: AlertmanagerSilenceBody, now: Time): Silenc
     ends,
     author: body.createdBy || "anonymous",
     comment: body.comment,
+    annotations: body.annotations ?? {},
   };
 }
 

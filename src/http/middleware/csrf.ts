@@ -24,14 +24,17 @@ const SIMPLE_CONTENT_TYPE =
 
 export class CsrfGuard {
   readonly #allowed: ReadonlySet<string>;
+  readonly #alertmanager: HttpSettings["alertmanager"];
   readonly #publicOrigin: string | undefined;
   readonly #log: Log;
   readonly #logged = new Set<string>();
 
   constructor(
-    { allowedOrigins, publicUrl }: Pick<HttpSettings, "allowedOrigins" | "publicUrl">,
+    settings: Pick<HttpSettings, "alertmanager" | "allowedOrigins" | "publicUrl">,
     log: Log,
   ) {
+    const { alertmanager, allowedOrigins, publicUrl } = settings;
+    this.#alertmanager = alertmanager;
     this.#publicOrigin = URL.parse(publicUrl)?.origin;
     this.#allowed = new Set(allowedOrigins.map((origin) => origin.replace(/\/+$/, "")));
     this.#log = log;
@@ -81,8 +84,8 @@ export class CsrfGuard {
     headers.set("Access-Control-Expose-Headers", "ETag");
   }
 
-  /** The request's origin, if it is neither this server nor in `allowed-origins`. */
-  #foreignOrigin({ request, peer }: Visit): string | undefined {
+  /** The request's origin, if it is neither this server nor an allowed one. */
+  #foreignOrigin({ request, peer, target }: Visit): string | undefined {
     const { headers, url } = request;
     const origin = headers.get("origin");
     if (this.isAllowed(origin)) return undefined;
@@ -90,6 +93,8 @@ export class CsrfGuard {
     if (origin === null)
       return headers.get("sec-fetch-site") === "cross-site" ? "another site" : undefined;
     if (origin === this.#publicOrigin || isSameHost(origin, url)) return undefined;
+    if (target.path.startsWith("/api/v2/") && this.#alertmanager?.isCorsOrigin(origin))
+      return undefined;
     const host = forwardedHost(request, peer);
     return host !== undefined && isSameHost(origin, `http://${host}`) ? undefined : origin;
   }

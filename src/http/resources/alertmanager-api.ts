@@ -8,7 +8,7 @@ import { formatTime } from "#lib/time.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import { groupsOf, selectAlerts } from "../alertmanager/alerts.ts";
 import { parseFilter } from "../alertmanager/filter.ts";
-import { routingOf } from "../alertmanager/routing.ts";
+import { receiverLabels, receiverMatch, routingOf } from "../alertmanager/routing.ts";
 import { selectSilences, silenceDraftOf, silenceJson } from "../alertmanager/silences.ts";
 import { unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
@@ -32,7 +32,8 @@ export const alertmanagerApi = [
   route("GET /api/v2/silences", ({ query }, { silences, clock }) => {
     const now = clock.now();
     const found = selectSilences(silences.list(), parseFilter(query.filter), now);
-    return compactJsonResponse(found.map((silence) => silenceJson(silence, now)));
+    const listed = found.map((silence) => silenceJson(silence, now));
+    return compactJsonResponse(listed.filter(({ status }) => query[status.state] !== false));
   }),
   route(
     "POST /api/v2/silences",
@@ -56,9 +57,11 @@ export const alertmanagerApi = [
     const by = verifiedAuthor(user, services);
     edited(await services.silences.expire(params.id, by));
   }),
-  route("GET /api/v2/receivers", async (_, services) =>
-    (await routingOf(services)).receivers.map((name) => ({ name })),
-  ),
+  route("GET /api/v2/receivers", async ({ query }, services) => {
+    const isWanted = receiverMatch(query.receiver_matchers, services);
+    const names = (await routingOf(services)).receivers.filter(isWanted);
+    return names.map((name) => ({ name, labels: receiverLabels(name, services) }));
+  }),
   route("GET /api/v2/status", async (_, services) => {
     const { localId, members } = services.membership.view();
     const peers = members

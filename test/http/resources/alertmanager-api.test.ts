@@ -147,6 +147,23 @@ describe("alerts", () => {
   });
 });
 
+test("receiver_matchers selects by the labels of receivers, and groups have their route's labels", async () => {
+  const { get, names, services } = await open();
+  const text = `
+route:
+  receiver: rest
+  routes: [{matchers: [job = db], receiver: dba, group_by: [job], labels: {team: '{{ .GroupLabels.job }}-team'}}]
+receivers: [{name: rest}, {name: dba, labels: {owner: db}}]`;
+  expect(await services.routes.save({ file: "a.yml", text, templates: [] }, false)).toBeUndefined();
+  expect(await get("receivers?receiver_matchers=owner=db")).toEqual([
+    { name: "dba", labels: { name: "dba", owner: "db" } },
+  ]);
+  expect(await names("receiver_matchers=name=rest")).toEqual(["B", "C"]);
+  expect(await get("alerts/groups?receiver_matchers=owner=~d.")).toMatchObject([
+    { receiver: { name: "dba" }, routeLabels: { team: "db-team" } },
+  ]);
+});
+
 describe("silences", () => {
   test("a silence is the same object in both APIs", async () => {
     const { get, save, send } = await open();
@@ -185,6 +202,31 @@ describe("silences", () => {
       expect(others).toEqual(isKept ? [] : [[id, "expired"]]);
     },
   );
+
+  test("the list leaves out the states that the query turns off", async () => {
+    const { get, save, send } = await open();
+    await send("DELETE", `/api/v2/silence/${await save()}`);
+    await save();
+    await save({ startsAt: at("13:00:00") });
+    const states = async (query) => (await get(`silences?${query}`)).map((one) => one.status.state);
+    expect(await states("active=true")).toEqual(["active", "pending", "expired"]);
+    expect(await states("expired=false&pending=false")).toEqual(["active"]);
+    expect(await states("active=false")).toEqual(["pending", "expired"]);
+  });
+
+  test("annotations outlast an edit through the other API, and an update replaces them", async () => {
+    const { get, save, send } = await open();
+    const annotations = { ticket: "OPS-1" };
+    const replaces = await save({ annotations });
+    const { id } = await send("POST", "/kapacitor/v1/alerts/silences", {
+      replaces,
+      matchers: [{ name: "tag:job", value: "web" }],
+      duration: "1h",
+      author: "eva",
+    });
+    expect((await get(`silence/${id}`)).annotations).toEqual(annotations);
+    expect((await get(`silence/${await save({ id })}`)).annotations).toBeUndefined();
+  });
 
   test("an invalid update leaves the silence active", async () => {
     const { get, save, send } = await open();
@@ -227,7 +269,7 @@ test("the configuration has the handlers' names and grouping, and nothing else o
         },
       ],
     },
-    receivers: await get("receivers"),
+    receivers: (await get("receivers")).map(({ name }) => ({ name })),
   });
 });
 
