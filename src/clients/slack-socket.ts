@@ -23,9 +23,27 @@ export interface SocketListener {
   command?(payload: unknown): void;
 }
 
+/** Closes the previous connection of a listener, which its signal identifies. */
+const retiring = new WeakMap<AbortSignal, () => void>();
+
+function retire(socket: Bun.WebSocket, signal: AbortSignal): void {
+  const close = (): void => {
+    retiring.delete(signal);
+    signal.removeEventListener("abort", close);
+    socket.close();
+  };
+  if (signal.aborted) close();
+  else {
+    retiring.set(signal, close);
+    signal.addEventListener("abort", close);
+  }
+}
+
 /**
  * Resolves when Slack asks for a new connection, which it does every few hours, or when the signal
  * aborts. Rejects if the connection fails. The URL is a secret, so errors do not contain it.
+ *
+ * A connection that is being renewed keeps working until the next one with the same signal is ready.
  */
 export async function listenToSlack(
   { url, tls }: SocketTarget,
@@ -58,6 +76,7 @@ export async function listenToSlack(
     if (typeof envelope_id === "string") socket.send(JSON.stringify({ envelope_id }));
     if (type === "hello") {
       isConnected = true;
+      retiring.get(signal)?.();
       listener.connected();
     } else if (type === "interactive") listener.interaction(payload);
     else if (type === "slash_commands") listener.command?.(payload);
@@ -70,7 +89,7 @@ export async function listenToSlack(
   signal.addEventListener("abort", stop);
   try {
     await promise;
-    socket.close();
+    retire(socket, signal);
   } catch (error) {
     socket.terminate();
     throw error;

@@ -3,13 +3,14 @@ import { SLACK_PING_MS } from "#clients/limits.ts";
 import { listenToSlack } from "#clients/slack-socket.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { SlackMock } from "../support/chat/slack-mock.ts";
+import { until } from "../support/until.ts";
 
-async function connect(slack) {
+async function connect(slack, { signal } = new AbortController()) {
   const clock = new VirtualClock({ ms: 0, ns: 0 });
   const hello = Promise.withResolvers();
   const url = slack.url().replace(/^http(.*)api.*/, "ws$1link");
   const listener = { connected: hello.resolve, interaction() {} };
-  const ended = listenToSlack({ url }, listener, clock, new AbortController().signal).then(
+  const ended = listenToSlack({ url }, listener, clock, signal).then(
     () => "renew",
     ({ message }) => message,
   );
@@ -36,6 +37,21 @@ test("a connection whose pings are answered lasts until Slack asks for a new one
   }
   slack.disconnect("warning");
   expect(await ended).toBe("renew");
+});
+
+test("a connection that is being renewed takes clicks until the next one is ready", async () => {
+  using slack = new SlackMock();
+  const listening = new AbortController();
+  const { ended } = await connect(slack, listening);
+  const [old] = slack.sockets;
+  slack.disconnect("refresh_requested");
+  expect(await ended).toBe("renew");
+  await slack.click({ attachments: [{ blocks: [{ type: "actions", elements: [] }] }] }, "", "U1");
+  await connect(slack, listening);
+  await until("the old connection is closed", () => !slack.sockets.has(old));
+  expect(slack.sockets.size).toBe(1);
+  listening.abort();
+  await until("all are closed", () => slack.sockets.size === 0);
 });
 
 test("a connection that Slack closes because the app has too many is an error", async () => {

@@ -38,7 +38,8 @@ export function openSlackOncall(
     if (running.has(read.id)) return;
     running.add(read.id);
     const { runOncallCommand } = await import("#http/chat/oncall-command.ts");
-    const answer = await runOncallCommand(read, api);
+    const words = await groups.withHandles(read.words);
+    const answer = await runOncallCommand({ ...read, words }, api);
     running.delete(read.id);
     if (answer !== undefined) reply(read.to, answer);
   };

@@ -57,10 +57,19 @@ export function plainText(text: string): string {
   return text
     .replace(/<([^<>|]*)(?:\|([^<>]*))?>/g, (_, target: string, label?: string) => {
       if (/^[@#]/.test(target)) return label ? target.charAt(0) + label : target;
-      if (target.startsWith("!")) return label ?? `@${target.slice(1)}`;
-      return label === undefined || target.endsWith(label) ? target : `${label} (${target})`;
+      if (target.startsWith("!")) return label || `@${target.slice(1).replace(/^subteam\^/, "")}`;
+      return linkText(target, label);
     })
     .replace(/&(?:amp|lt|gt);/g, (entity) => ENTITIES[entity] ?? entity);
+}
+
+/** Slack links a typed host name, email address or phone number, and adds a scheme to its target. */
+function linkText(target: string, label: string | undefined): string {
+  if (/^(?:mailto|tel):/.test(target) && !label) return target.replace(/^\w+:/, "");
+  if (!label) return target;
+  const added = [label, `http://${label}`, `http://${label}/`, `mailto:${label}`];
+  if (added.includes(target) || target.startsWith("tel:")) return label;
+  return target.endsWith(label) ? target : `${label} (${target})`;
 }
 
 /** Sends in the background, with retries. */

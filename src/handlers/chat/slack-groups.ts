@@ -21,12 +21,16 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/invalid_users|failed_for_some_users/, "check the member ID; a guest cannot be in a user group"],
 ];
 
+const BARE_MENTION = /<!subteam\^([^<>|]+)\|?>/g;
+
 export class SlackGroups {
   /** The wishes that the last round could not meet, each with its reason. */
   problems: readonly GroupWish[] = [];
   readonly #services: HandlerServices;
   readonly #signal: AbortSignal;
   readonly #rejections = new Map<string, { users: string; error: unknown; untilMs: number }>();
+  /** By group ID, from the last list. */
+  #handles: ReadonlyMap<string, string> = new Map();
   #pausedUntilMs = 0;
 
   constructor(services: HandlerServices, signal: AbortSignal) {
@@ -36,14 +40,13 @@ export class SlackGroups {
 
   /** Reads the groups first, so that it also undoes edits in Slack. Never rejects. */
   async sync(wishes: readonly GroupWish[]): Promise<void> {
-    let listed: Promise<unknown> | undefined;
+    let listed: Promise<readonly unknown[]> | undefined;
     const problems: GroupWish[] = [];
     for (const [group, own] of Map.groupBy(wishes, (wish) => wish.group)) {
       const users = [...new Set(own.flatMap(({ user }) => user ?? []))].sort().join();
       try {
-        listed ??= this.#call("usergroups.list", { include_users: "true" });
-        const all = listAt(await listed, "usergroups");
-        const known = all.find((one) => textAt(one, "handle").toLowerCase() === group);
+        listed ??= this.#list();
+        const known = (await listed).find((one) => textAt(one, "handle").toLowerCase() === group);
         if (!known) throw new Error("Slack has no enabled user group with this handle");
         // Slack rejects an empty group, so its last members stay.
         if (users !== "" && listAt(known, "users").toSorted().join() !== users)
@@ -58,6 +61,27 @@ export class SlackGroups {
       }
     }
     this.problems = problems;
+  }
+
+  /** Adds the handle to each mention of a group that has only its ID. Never rejects. */
+  async withHandles(words: readonly string[]): Promise<readonly string[]> {
+    if (words.join(" ").search(BARE_MENTION) < 0) return words;
+    // Only one member lists the groups regularly, and a command can arrive at any.
+    await this.#list().catch(() => {});
+    return words.map((word) =>
+      word.replace(BARE_MENTION, (mention, id: string) =>
+        this.#handles.has(id) ? `<!subteam^${id}|@${this.#handles.get(id)}>` : mention,
+      ),
+    );
+  }
+
+  async #list(): Promise<readonly unknown[]> {
+    const all = listAt(
+      await this.#call("usergroups.list", { include_users: "true" }),
+      "usergroups",
+    );
+    this.#handles = new Map(all.map((one) => [textAt(one, "id"), textAt(one, "handle")]));
+    return all;
   }
 
   /** A rejected update is repeated only once a minute, so that it leaves the rate limit to others. */

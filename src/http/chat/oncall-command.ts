@@ -3,6 +3,7 @@
 import { INFO } from "#alert/level.ts";
 import { followUpText } from "#domain/manual-pages.ts";
 import { plainText, type Reply, type SlashCommand } from "#handlers/chat/slack-commands.ts";
+import { SLACK_MARKUP } from "#handlers/message/text.ts";
 import { findAlerts } from "#incidents/list/find-alerts.ts";
 import { selectAlerts } from "#incidents/list/select-alerts.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -92,7 +93,7 @@ async function page(call: Call): Promise<Reply> {
   if (who === undefined || words.length === 0) throw invalid(`write ${command.name} page WHO TEXT`);
   const paged = isRota ? undefined : personNamed(who, services);
   const target = paged ? { person: paged.id } : { rota: rotaNamed(who, call, "person or rota") };
-  const message = plainText(words.join(" "));
+  const message = plainText(withNames(words.join(" "), services));
   const by = { who: person.id, isVerified: true };
   const { event, receiver } = await sendPage({ ...target, message }, by, services);
   const name = paged?.name ?? target.rota;
@@ -141,7 +142,9 @@ async function take(call: Call): Promise<Reply> {
 
 async function listAlerts({ args, person, services }: Call): Promise<Reply> {
   const found = await findAlerts({ pattern: "", minLevel: INFO }, () => true, services);
-  const query = { filter: plainText(args.join(" ")), limit: SLACK_LISTED_MAX };
+  // Keyboards replace the quotes that a person types with curly ones.
+  const filter = plainText(args.join(" ")).replace(/[“”„«»]/g, '"');
+  const query = { filter, limit: SLACK_LISTED_MAX };
   const { counts, page: alerts } = await selectAlerts(found, query, services);
   const show = presenter(services, new Set(), new Map(), undefined);
   const lines = alerts.map((alert) => {
@@ -171,10 +174,19 @@ function personWith(userId: string, { oncall }: HttpServices): PersonDefinition 
   return oncall.people().find((one) => slackIdsOf(one).includes(userId));
 }
 
+/** Adds the person's name to each mention that has only a member ID. */
+function withNames(text: string, services: HttpServices): string {
+  return text.replace(/<@(\w+)\|?>/g, (mention, userId: string) => {
+    const person = personWith(userId, services);
+    return person === undefined ? mention : `@${SLACK_MARKUP.escape(person.name)}`;
+  });
+}
+
 /** A mention counts only by its ID, because anybody can choose any name in Slack. */
 function personNamed(word: string, services: HttpServices): PersonDefinition | undefined {
   const [, userId] = /^<@(\w+)/.exec(word) ?? [];
-  if (userId === undefined) return withId(services.oncall.people(), word.replace(/^@/, ""));
+  if (userId === undefined)
+    return withId(services.oncall.people(), plainText(word).replace(/^@/, ""));
   const person = personWith(userId, services);
   if (person !== undefined) return person;
   throw notFound(`no person has a slack contact method with the channel ${userId}`);

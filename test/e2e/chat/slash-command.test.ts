@@ -42,6 +42,7 @@ async function acknowledge(url, user) {
 test("a known person sees who is on call, pages, takes a shift and lists alerts", async () => {
   using slack = new SlackMock();
   using telegram = new TelegramMock();
+  slack.groups.set("oncall-db", []);
   await using daemon = await daemonWith(
     chatSections(slack, telegram, "any", "allow-anyone = true"),
   );
@@ -66,13 +67,14 @@ test("a known person sees who is on call, pages, takes a shift and lists alerts"
 
   const page = await slack.command(
     BEN,
-    "/oncall page <!subteam^S1|@oncall-db> disk &gt; 99% <!channel>",
+    "/oncall page <!subteam^Soncall-db> disk &gt; 99% <!channel>",
   );
   await found("the page", () => slack.roots(ANNA)[0]);
   await until("the confirmation", () => responsesTo(slack, page).length > 0);
   expect(await privately(ANNA, "/oncall alerts")).toMatch(
     /^CRITICAL: ben is paging db: disk &gt; 99%.*\(since [^;]*$/,
   );
+  expect(await privately(ANNA, "/oncall alerts “is paging db”")).toStartWith("CRITICAL: ben");
   expect(await privately(ANNA, "/oncall alerts team=none")).toBe("No firing alert matches.");
   expect(await acknowledge(daemon.url, "anna")).toBe(1);
   await until("the report", () => responsesTo(slack, page).length > 1);
