@@ -135,7 +135,7 @@ describe("events of AWS", () => {
       severity: "critical",
       subject: "etl",
     });
-    expect(first(awsEvent("New Type", { id: "1" })).key).toBe(`${TOPIC}/alerts/New Type`);
+    expect(first(awsEvent("New Type", { id: "1" })).key).toStartWith(`${TOPIC}/alerts/New Type/`);
   });
 
   test("jobs with one name in two accounts have different identities and labels", () => {
@@ -178,9 +178,10 @@ describe("events of AWS", () => {
 
   test("the manual lists every known type with its identifying fields and its recovery", () => {
     const rows = readFileSync("docs/alert-sources.md", "utf8").split("\n");
-    for (const [name, { recovered = [], subject }] of EVENT_TYPES) {
+    for (const [name, { failed, recovered = [], subject }] of EVENT_TYPES) {
       const row = rows.find((one) => one.startsWith("| ") && one.includes(name));
-      for (const word of [subject, recovered].flat()) expect(row).toContain(`\`${word}\``);
+      for (const word of [subject, failed ? [] : recovered].flat())
+        expect(row).toContain(`\`${word}\``);
     }
   });
 });

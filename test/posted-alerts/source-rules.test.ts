@@ -412,7 +412,7 @@ test("a successful run resolves no other run's failure, if runs are independent"
     site.post(awsEvent("Batch Job State Change", { jobName: "a", status }, 0, { resources: [id] }));
   run("1", "FAILED");
   run("2", "RUNNING");
-  expect(site.firing()).toHaveLength(2);
+  expect(site.firing()).toHaveLength(1);
   run("2", "SUCCEEDED");
   expect(site.firing().map(({ fields }) => fields.summary)).toEqual([
     "Batch Job State Change: a FAILED",
@@ -527,7 +527,7 @@ describe("a team's source", () => {
   });
 });
 
-test("a pipeline that forwards every state pages for its first start and for each failure", () => {
+test("a pipeline that forwards every state pages only for its failure", () => {
   const site = new SourceSite();
   const pages = ["STARTED", "SUCCEEDED", "STARTED", "SUCCEEDED", "STARTED", "FAILED"].map(
     (state) => {
@@ -536,7 +536,7 @@ test("a pipeline that forwards every state pages for its first start and for eac
       return site.pagesAfter(400);
     },
   );
-  expect(pages).toEqual([1, 0, 0, 0, 0, 1]);
+  expect(pages).toEqual([0, 0, 0, 0, 0, 1]);
 });
 
 test("a resolved finding does not hide a new one in the same event", () => {
@@ -563,15 +563,12 @@ const rdsEvent = (number, Message, second) => {
     second,
   );
 };
-const ecsAction = (eventType, eventName, second) =>
-  awsEvent("ECS Service Action", { eventType, eventName }, second);
 
 test.each([
-  ["an RDS subscription", rdsNotice, ["0001", "0002", "0222", "0221"]],
-  ["RDS through EventBridge", rdsEvent, ["0001", "0002", "0222", "0999"]],
+  ["an RDS subscription", rdsNotice, ["0025", "0027", "0222", "0221"]],
+  ["RDS through EventBridge", rdsEvent, ["0025", "0027", "0222", "0999"]],
   ["RDS, which reports a shutdown at each reboot,", rdsNotice, ["0004", "0006", "0222", "0221"]],
-  ["ECS", ecsAction, ["INFO", "INFO", "WARN", "ERROR"]],
-])("%s pages for each problem, and once for all routine events", (_, build, kinds) => {
+])("%s pages for each problem, and once for all other events", (_, build, kinds) => {
   const site = new SourceSite();
   const pages = [0, 1, 2, 3, 3].map((i) => {
     site.post(build(kinds[i], `EVENT_${i}`, site.second));

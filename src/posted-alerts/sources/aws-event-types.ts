@@ -11,10 +11,10 @@ export interface EventType {
   readonly recovered?: string;
   /**
    * Set if a job's runs are independent, so that one run's success says nothing about another's
-   * failure. Only these states belong to the job's alert, and all others to that of the run.
+   * failure. Only these states belong to the job's alert. An unknown state is an alert of its own.
    */
   readonly failed?: readonly string[];
-  /** The states of a run in progress. They are not part of the job's alert, or each run would page. */
+  /** The states of a run in progress. They raise no alert. */
   readonly running?: readonly string[];
   /** The type whose alerts this type resolves, if it is not its own. */
   readonly resolves?: string;
@@ -27,6 +27,8 @@ const HEALTH: EventType = {
   state: "statusCode",
   recovered: "closed",
 };
+export const BACKUP_RUNNING = ["CREATED", "PENDING", "RUNNING"];
+export const LAUNCH_FAILURE: EventType = { subject: ["AutoScalingGroupName"] };
 const PIPELINE = { recovered: "SUCCEEDED", running: ["STARTED", "RESUMED"] };
 
 /** By `detail-type`. */
@@ -38,20 +40,27 @@ export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
     "Backup Job State Change": {
       subject: ["resourceArn"],
       recovered: "COMPLETED",
-      running: ["CREATED", "PENDING", "RUNNING"],
+      running: BACKUP_RUNNING,
     },
-    "Batch Job State Change": { subject: ["jobName"], recovered: "SUCCEEDED", failed: ["FAILED"] },
+    "Batch Job State Change": {
+      subject: ["jobName"],
+      recovered: "SUCCEEDED",
+      failed: ["FAILED"],
+      running: ["SUBMITTED", "PENDING", "RUNNABLE", "STARTING", "RUNNING"],
+    },
     "CodeBuild Build State Change": {
       subject: ["project-name"],
       state: "build-status",
       recovered: "SUCCEEDED",
       failed: ["FAILED", "FAULT", "TIMED_OUT"],
+      running: ["IN_PROGRESS"],
     },
     // The rollback of a failed deployment is a successful deployment.
     "CodeDeploy Deployment State-change Notification": {
       subject: ["application", "deploymentGroup"],
       recovered: "SUCCESS",
       failed: ["FAILURE"],
+      running: ["START", "READY"],
     },
     "CodePipeline Action Execution State Change": {
       subject: ["pipeline", "stage", "action"],
@@ -70,8 +79,16 @@ export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
       state: "newEvaluationResult.complianceType",
       recovered: "COMPLIANT",
     },
-    "EMR Cluster State Change": { subject: ["clusterId"] },
-    "EMR Step Status Change": { subject: ["clusterId", "stepId"], recovered: "COMPLETED" },
+    "EC2 Instance Launch Unsuccessful": LAUNCH_FAILURE,
+    "EMR Cluster State Change": {
+      subject: ["clusterId"],
+      running: ["STARTING", "BOOTSTRAPPING", "RUNNING", "WAITING"],
+    },
+    "EMR Step Status Change": {
+      subject: ["clusterId", "stepId"],
+      recovered: "COMPLETED",
+      running: ["PENDING", "RUNNING"],
+    },
     "Glue Crawler State Change": {
       subject: ["crawlerName"],
       recovered: "Succeeded",
@@ -97,6 +114,7 @@ export const EVENT_TYPES: ReadonlyMap<string, EventType> = new Map(
       subject: ["stateMachineArn"],
       recovered: "SUCCEEDED",
       failed: ["FAILED", "TIMED_OUT", "ABORTED"],
+      running: ["RUNNING"],
     },
     "Synthetics Canary TestRun Failure": CANARY,
     "Synthetics Canary TestRun Successful": {

@@ -5,8 +5,15 @@
 
 import type { EventState } from "#alert/events/event.ts";
 import { isRecord } from "#lib/is-record.ts";
-import { EVENT_TYPES, type EventType, RDS_PROBLEMS } from "./aws-event-types.ts";
+import {
+  BACKUP_RUNNING,
+  EVENT_TYPES,
+  type EventType,
+  LAUNCH_FAILURE,
+  RDS_PROBLEMS,
+} from "./aws-event-types.ts";
 import { fromAlarmEvent } from "./cloudwatch.ts";
+import { identifiedBy } from "./message-hash.ts";
 import { firstLine, mentioning, type Report, textAt, timeMsOf, valueAt } from "./report.ts";
 
 /** The fields in which services put the state and its reason. */
@@ -62,9 +69,12 @@ export function fromAwsEvent(
       { ...titled, key: `${plain.key}: ${problem}`, labels: { ...plain.labels, subject: problem } },
     ];
   const { running = [] } = type;
+  if (running.includes(state)) return [];
+  // The other events of a database are steps of one operation, such as a reboot.
+  if (rdsEventOf(detail) !== undefined) return [titled];
+  const unknown = identifiedBy(JSON.stringify([detail, valueAt(body, "resources"), place]), titled);
   // The state of the first finding says nothing about the others.
-  const hasSeveral = valueAt(detail, "findings.1") !== undefined;
-  if (subject === "" || running.includes(state) || hasSeveral) return [titled];
+  if (subject === "" || valueAt(detail, "findings.1") !== undefined) return [unknown];
 
   // With a part missing, the recovery could be that of another subject.
   const isRecovery = state === type.recovered && !parts.includes("");
@@ -73,7 +83,11 @@ export function fromAwsEvent(
     status: isRecovery ? "resolved" : "firing",
     atMs: timeMsOf(textAt(body, "time")),
   };
-  if (type.failed?.includes(state) === false) return [report];
+  const isRunning = running.map((one) => mentioning([JSON.stringify(one)]));
+  const isStart = (alert: EventState): boolean => isRunning.some((test) => test(alert));
+  // Only a stored alert about the run's start is under this key.
+  if (type.failed?.includes(state) === false)
+    return [isRecovery ? { ...report, mayResolve: isStart } : unknown];
   // One topic can get the events of several accounts and regions.
   const { account, region, resource } = plain.labels;
   const elsewhere = place.filter((one) => one !== "" && one !== account && one !== region);
@@ -81,9 +95,7 @@ export function fromAwsEvent(
   const firedAs = type.resolves ?? name;
   const formerKey = type.resolves ? `${message.topicArn}/${resource}/${firedAs}` : plain.key;
   const texts = isRecord(body) ? parts.map((part) => JSON.stringify(part)) : parts;
-  const isRunning = running.map((one) => mentioning([JSON.stringify(one)]));
-  const matches = (alert: EventState): boolean =>
-    mentioning(texts)(alert) && !isRunning.some((test) => test(alert));
+  const matches = (alert: EventState): boolean => mentioning(texts)(alert) && !isStart(alert);
   return [
     {
       ...report,
@@ -106,13 +118,21 @@ function eventOf({ attributes, subject, text }: Delivery, body: unknown): AwsEve
     return { name: subject, type: { subject: [], title: "Source ID" }, detail: body, place: [] };
   if (subject === "DMS Notification Message")
     return { name: subject, type: { subject: ["SourceId"] }, detail: body, place: [] };
+  // A group that cannot launch tries again and again, each time with another cause.
+  if (textAt(body, "Event") === "autoscaling:EC2_INSTANCE_LAUNCH_ERROR")
+    return {
+      name: "EC2 Instance Launch Unsuccessful",
+      type: LAUNCH_FAILURE,
+      detail: body,
+      place: [],
+    };
   if (subject !== "Notification from AWS Backup") return undefined;
   // The resource is only in the text. Copy and restore jobs have the same subject line.
   const resource = /Resource ARN ?: (arn:\S+)\.(?:\s|$)/.exec(text)?.[1];
   if (resource === undefined || textAt(attributes, "EventType.Value") !== "BACKUP_JOB")
     return undefined;
   const detail = { resource, state: textAt(attributes, "State.Value") };
-  const type = { subject: ["resource"], recovered: "COMPLETED" };
+  const type = { subject: ["resource"], recovered: "COMPLETED", running: BACKUP_RUNNING };
   return { name: subject, type, detail, place: [] };
 }
 
@@ -123,12 +143,16 @@ function problemOf({ detail, name }: AwsEvent): string | undefined {
       (/^(WARN|ERROR)$/.test(textAt(detail, "eventType")) && textAt(detail, "eventName")) ||
       undefined
     );
-  // A subscription sends a link to the event's documentation.
-  const [id, number] = /RDS-EVENT-(\d+)$/.exec(firstText(detail, ["EventID", "Event ID"])) ?? [];
+  const [id, number] = rdsEventOf(detail) ?? [];
   // EventBridge also states the categories, which covers events that are newer than the list.
   const categories = [valueAt(detail, "EventCategories")].flat();
   const isProblem = categories.includes("failure") || categories.includes("low storage");
   return isProblem || RDS_PROBLEMS.has(Number(number)) ? id : undefined;
+}
+
+/** A subscription sends a link to the event's documentation. */
+function rdsEventOf(detail: unknown): RegExpExecArray | undefined {
+  return /RDS-EVENT-(\d+)$/.exec(firstText(detail, ["EventID", "Event ID"])) ?? undefined;
 }
 
 function titleOf(

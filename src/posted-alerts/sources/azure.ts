@@ -116,6 +116,8 @@ function dimensionsOf(context: unknown): string {
   };
   return formatDimensions([
     ...listAt(context, "condition.allOf").flatMap((one) => listAt(one, "dimensions")),
+    // The older format of log alerts
+    ...listAt(context, "Dimensions"),
     ...Object.entries(others).flatMap(([name, value]) => (value === "" ? [] : { name, value })),
   ]);
 }

@@ -2,7 +2,9 @@
 
 import { parseJson } from "#lib/formats/json.ts";
 import { type Delivery, fromAwsEvent } from "./aws-events.ts";
+import { isRoutine } from "./aws-routine.ts";
 import { fromCloudWatch } from "./cloudwatch.ts";
+import { identifiedBy, messageHash, withoutVolatile } from "./message-hash.ts";
 import { EVENT_QUIET_MS, firstLine, type Report, textAt, valueAt } from "./report.ts";
 
 export interface SnsMessage extends Delivery {
@@ -48,17 +50,17 @@ export function fromSns(delivery: SnsMessage): readonly Report[] {
   const body = json.ok ? json.value : undefined;
   const alarms = fromCloudWatch(body, topicArn);
   if (alarms !== undefined) return alarms;
+  if (isRoutine(delivery, body)) return [];
   const [, , , region = "", account = "", topic = ""] = topicArn.split(":");
   // EventBridge sends JSON without a subject.
   const named =
     subject.trim() || (typeof body === "object" ? textAt(body, "detail-type") : firstLine(text));
   const alertname = named || `Message from ${topic || "SNS"}`;
-  // Nothing says which part of unknown JSON matters. Such alerts share a name, so routes group a burst.
-  const message = named ? "" : Bun.hash.xxHash64(text).toString(16);
+  const message = named ? "" : messageHash(text);
   const resource = textAt(body, "resources.0") || textAt(body, "Source ID") || topic;
   const plain: Report = {
     source: "sns",
-    key: `${topicArn}/${resource}/${named || message}`,
+    key: `${topicArn}/${resource}/${withoutVolatile(named) || message}`,
     status: "firing",
     severity: "critical",
     labels: { alertname, resource, account, region, message },
@@ -66,5 +68,6 @@ export function fromSns(delivery: SnsMessage): readonly Report[] {
     messageId: id || undefined,
     quietMs: EVENT_QUIET_MS,
   };
-  return fromAwsEvent(delivery, body, plain) ?? [plain];
+  const hasDetails = plain.annotations["description"] !== "";
+  return fromAwsEvent(delivery, body, plain) ?? [hasDetails ? identifiedBy(text, plain) : plain];
 }
