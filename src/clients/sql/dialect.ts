@@ -62,6 +62,8 @@ export interface ColumnTypes {
   readonly wallTimes: readonly number[];
   /** These are wall-clock times only as the time column. */
   readonly datesAndTexts: readonly number[];
+  /** Corrects the cells that the driver reads in a misleading form. They are never NULL. */
+  readonly corrections: Readonly<Record<number, (cell: unknown) => unknown>>;
 }
 
 /** Splits a result into pages, and converts its wall-clock times unless the session is in UTC. */
@@ -83,6 +85,11 @@ export async function* pagesOf(
   );
   for (let from = 0; from < result.length; from += SQL_PAGE_ROWS) {
     const rows = result.length > SQL_PAGE_ROWS ? result.slice(from, from + SQL_PAGE_ROWS) : result;
+    for (const [i, { type }] of described.entries()) {
+      const correct = types.corrections[type];
+      if (correct !== undefined)
+        for (const row of rows) if (row[i] != null) row[i] = correct(row[i]);
+    }
     if (zone !== undefined) for (const i of local) await convertColumn(rows, i, zone, stop.ms);
     yield { columns, rows };
   }

@@ -19,13 +19,19 @@ import { codeOf, firstKeyword, withPlaceholders } from "./placeholders.ts";
 import { readAcrossChange } from "./repeated-hour.ts";
 import { formatOffset, type ReadOffsets, SessionZone } from "./session-zone.ts";
 
-const [TIMESTAMP, DATETIME] = [7, 12];
+const [FLOAT, TIMESTAMP, DATETIME, BIT] = [4, 7, 12, 16];
+const BINARY_FLAG = 128;
 const TYPES: ColumnTypes = {
   // The old decimal, bigint and decimal
   numbers: [0, 8, 246],
   wallTimes: [TIMESTAMP, DATETIME],
   // date, text, varchar and char
   datesAndTexts: [10, 252, 253, 254],
+  corrections: {
+    [FLOAT]: (cell) => shortestFloat(Number(cell)),
+    // The driver reads BIT(1) as a boolean.
+    [BIT]: (cell) => (cell instanceof Uint8Array ? BigInt(`0x0${cell.toHex()}`) : cell),
+  },
 };
 
 const QUERIES: ReadonlySet<string> = new Set(["SELECT", "WITH", "VALUES", "TABLE", "SHOW", "("]);
@@ -76,7 +82,11 @@ export const mysql: Dialect = {
       }
       // A statement with a limit keeps its order in a subquery.
       const isUnbounded = keyword !== "SHOW" && finalLimitOf(text) > access.rowsMax;
-      const result = await run(isUnbounded ? asSubquery(access.rowsMax + 1) : text);
+      const bounded = asSubquery(access.rowsMax + 1);
+      let result = await run(isUnbounded ? bounded : text);
+      // MariaDB sends a computed BIT, such as max(flag), as digits, unless it is from a derived table.
+      if (result.columns?.some(({ flags = 0, type }) => type === BIT && flags & BINARY_FLAG))
+        result = await run(`SELECT * FROM (${bounded}) AS derived`);
       if (fixedMs !== undefined) shiftTimestamps(result, -fixedMs);
       const types = fixedMs === undefined ? TYPES : { ...TYPES, wallTimes: [DATETIME] };
       yield* pagesOf(result, types, request, zone);
@@ -97,6 +107,15 @@ export const mysql: Dialect = {
     return { name: String(row?.[0]), offsets: offsetsOf(connection, OWN_ZONE) };
   },
 };
+
+/** Returns the shortest decimal that is the same 32-bit float, so that 0.1 stays 0.1. */
+function shortestFloat(value: number): number {
+  for (let digits = 1; digits <= 9; digits++) {
+    const short = Number(value.toPrecision(digits));
+    if (Math.fround(short) === value) return short;
+  }
+  return value;
+}
 
 /** Explaining a view needs more privileges than reading it. */
 function unlessView(error: unknown): void {

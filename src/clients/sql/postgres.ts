@@ -23,6 +23,8 @@ const TYPES: ColumnTypes = {
   wallTimes: [1114],
   // date, text and varchar
   datesAndTexts: [1082, 25, 1043],
+  // bit
+  corrections: { 1560: (digits) => BigInt(`0b0${digits}`) },
 };
 
 const offsetsOf = (connection: ReservedSQL): ReadOffsets =>

@@ -228,7 +228,13 @@ const compareRows = (a: Time, b: Time): number => compareTime(a.ms, a.ns, b.ms, 
 function textOf(cell: unknown): string {
   if (typeof cell !== "object") return String(cell);
   if (cell instanceof Date) return cell.toJSON() ?? "";
-  return cell instanceof Uint8Array ? Buffer.from(cell).toString() : JSON.stringify(cell);
+  return cell instanceof Uint8Array ? textOfBytes(cell) : JSON.stringify(cell);
+}
+
+/** Binary columns often hold text. Other bytes become hexadecimal, so that keys stay distinct. */
+function textOfBytes(bytes: Uint8Array): string {
+  const text = Buffer.from(bytes).toString();
+  return /[^\P{Cc}\t\n\r]|\uFFFD/u.test(text) ? `0x${bytes.toHex()}` : text;
 }
 
 function seriesOf(name: string, tags: Rows["tags"], rows: readonly Row[]): ResultSeries {

@@ -43,14 +43,18 @@ export const scripts = [
       ...(advisories.length > 0 && { advisories }),
     };
   }),
-  route("POST /scripts/advise", async ({ body, query, user }, { engine, language, queryError }) => {
+  route("POST /scripts/advise", async ({ body, query, user }, services) => {
+    const { engine, language, queryError, sqlAdvice } = services;
     const task = { vars: {}, dbrps: [], ...body };
     // A team may not query every source.
-    const error = query.queries && isAllowed(user, "api") ? await queryError?.(task) : undefined;
+    const mayAsk = query.queries && isAllowed(user, "api");
+    const [error, sql = []] = mayAsk
+      ? await Promise.all([queryError?.(task), sqlAdvice?.(task)])
+      : [];
     const notes = sharedIdsOfTask(task, language);
     return {
       ...(notes.length > 0 && { notes }),
-      advisories: dataAdvisories(task, new SeenData(engine), language),
+      advisories: [...dataAdvisories(task, new SeenData(engine), language), ...sql],
       ...(error && { "query-error": error }),
     };
   }),

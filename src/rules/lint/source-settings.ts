@@ -43,7 +43,7 @@ export async function sourceSettingAdvisories(
 
 /** Skips the scripts of rule files, which have a note of their own, and invalid scripts. */
 export function queryNodesOf(
-  task: StoredTask,
+  task: Pick<StoredTask, "script" | "vars">,
   environment: TickEnvironment,
 ): readonly NodeDefinition[] {
   const { script } = task;
@@ -54,7 +54,7 @@ export function queryNodesOf(
 
 /** An invalid script has no nodes. */
 export function evaluatedNodes(
-  { script, vars }: StoredTask,
+  { script, vars }: Pick<StoredTask, "script" | "vars">,
   environment: TickEnvironment,
 ): readonly NodeDefinition[] {
   try {

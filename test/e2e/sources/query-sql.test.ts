@@ -167,6 +167,9 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-
       const rejected = (text) => [expect.stringMatching(RegExp(`rejects the query: .*${text}`))];
       expect(await advisoriesOn("SELECT nmae FROM jobs")).toEqual(rejected("nmae"));
       expect(await advisoriesOn("SELECT amount FROM salaries")).toEqual(rejected("denied"));
+      const alone = { script: script("SELECT amount FROM salaries", "", "app") };
+      const { advisories } = await call(daemon, "scripts/advise?queries=true", alone);
+      expect(advisories.map(({ message }) => message)).toEqual(rejected("denied"));
       for (const query of [
         "SELECT name, name FROM jobs WHERE finished_at >= $start;",
         "SELECT name FROM names",
