@@ -190,6 +190,9 @@ export class LabelTemplates implements TemplateDeps {
       if (text === "") delete labels[name];
       else labels[name] = text;
     }
+    // Prometheus describes metrics with these labels, and removes them from alerts.
+    delete labels["__type__"];
+    delete labels["__unit__"];
     return labels;
   }
 

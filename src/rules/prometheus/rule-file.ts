@@ -88,8 +88,8 @@ const GROUP_TYPES: ReadonlyMap<string, LogStore | undefined> = new Map([
 const THANOS_STRATEGY = "partial_response_strategy";
 const RULE_KINDS = ["PrometheusRule", "VMRule"];
 const ALERT_KEYS = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
-/** vmalert accepts annotations on a recording rule, and Prometheus does not. */
-const RECORD_KEYS = ["record", "expr", "labels", "annotations"];
+/** vmalert's `annotations` and Prometheus' `metadata` are ignored. Remote write 1.0 has neither. */
+const RECORD_KEYS = ["record", "expr", "labels", "annotations", "metadata"];
 
 class RuleFileParser {
   readonly errors: LineError[] = [];

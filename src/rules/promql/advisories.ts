@@ -52,6 +52,8 @@ export interface QueryAdvice {
 type Count = (probes: readonly ProbeSpec[]) => Promise<ReadonlyMap<string, number>>;
 
 const EXPECTED = "Where that is expected, add the annotation kapacitor_input: optional";
+const UNWATCHED =
+  "Kapacitor cannot parse this query as PromQL, so it will not notice if the query's metrics disappear; cover them with an absent() rule, and add the annotation kapacitor_input: optional";
 const VALUE_IN_TEMPLATE = /\{\{[^}]*(?:\$value|\.Value)\b/;
 /** The user is waiting, so no further step is probed after this time. */
 const PROBING_MS = 15_000;
@@ -72,10 +74,15 @@ export async function promqlAdvisories(
   if (queries.length === 0) return { blind: [], advisories: [] };
   const parse = await loadPromParser();
   const parsed: Parsed[] = [];
+  const unwatched: string[] = [];
   await slice.each(queries, (query) => {
-    const expression = isLogQuery(query) ? undefined : parse(query.text);
-    if (expression === undefined) return;
-    const mayBeEarly = query.text.split(/[^\w:]+/).some((word) => recorded.has(word));
+    if (isLogQuery(query)) return;
+    const expression = parse(query.text);
+    if (expression === undefined) {
+      if (!query.isOptional) unwatched.push(...about(query, UNWATCHED));
+      return;
+    }
+    const mayBeEarly = query.text.split(/[^\p{L}\p{N}_:.]+/u).some((word) => recorded.has(word));
     const needs =
       query.isOptional || mayBeEarly ? [] : compactNeedsOf(expression, query.text, parse);
     parsed.push({ ...query, mismatch: labelMismatch(expression), needs });
@@ -83,6 +90,7 @@ export async function promqlAdvisories(
   const advisories = [
     ...queries.flatMap((query) => about(query, valueLabel(query))),
     ...parsed.flatMap((query) => about(query, query.mismatch)),
+    ...unwatched,
   ];
   const blind: BlindRule[] = [];
   const sourceOf = (one: Parsed): string =>

@@ -17,7 +17,7 @@ const SETS_LABELS = /^(?:absent|label_|info$|count_values$|histogram_quantiles$)
 /** Describes the first such operation, or returns `undefined`. */
 export function labelMismatch(expression: PromExpression): string | undefined {
   for (const part of partsOf(expression)) {
-    if (part.kind !== "binary" || part.operator === "or") continue;
+    if (part.kind !== "binary" || part.operator === "or" || part.isFilled.includes(true)) continue;
     const [left, right] = [labelsOf(part.left), labelsOf(part.right)];
     if (left === undefined || right === undefined) continue;
     for (const [side, own, other] of [
@@ -65,7 +65,7 @@ function labelsOfBinary(binary: Binary): Labels | undefined {
   const { operator, matching, isGrouped } = binary;
   const [left, right] = [labelsOf(binary.left), labelsOf(binary.right)];
   if (left === undefined || right === undefined) return left ?? right;
-  if (operator === "or" || isGrouped) return UNKNOWN;
+  if (operator === "or" || isGrouped || binary.isFilled[0]) return UNKNOWN;
   if (operator === "and" || operator === "unless") return left;
   return restricted(left, (label) => matching.labels.includes(label) === matching.keeps);
 }

@@ -92,7 +92,7 @@ const READS_COUNTER = /^(?:i?rate|increase)$/;
 
 /**
  * The query needs series from each operand. It needs none for `absent`, for the right side of
- * `unless`, or for an `or` with a side such as `vector(0)`.
+ * `unless`, for a side that is filled, or for an `or` with a side such as `vector(0)`.
  */
 export function operandsOf(expression: PromExpression, query: string): readonly Operand[] {
   return operandsIn(expression, { query, subqueries: [], firesHigh: true, readsNumbers: true });
@@ -160,7 +160,9 @@ function operandsOfBinary(binary: Binary, context: Context): readonly Operand[] 
   if (operator === "unless") return ofLeft;
   const ofRight = operandsIn(right, { ...context, firesHigh: rightHigh });
   const parts = [...ofLeft, ...ofRight];
-  if (operator === "or") {
+  const [fillsLeft, fillsRight] = binary.isFilled;
+  if (fillsLeft !== fillsRight) return fillsLeft ? ofRight : ofLeft;
+  if (operator === "or" || fillsLeft) {
     if (ofLeft.length === 0 || ofRight.length === 0) return [];
     return [{ kind: "any", parts: [ofLeft, ofRight].map(allOf) }];
   }

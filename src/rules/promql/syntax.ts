@@ -42,6 +42,8 @@ export interface Binary extends Located {
   readonly matching: LabelList;
   /** True with `group_left` or `group_right`. */
   readonly isGrouped: boolean;
+  /** True for a side whose missing series `fill`, `fill_left` or `fill_right` replaces. */
+  readonly isFilled: readonly [left: boolean, right: boolean];
   /** For a comparison without `bool`, which drops series: the index at which its operator ends. */
   readonly filtersAt: number | undefined;
 }
@@ -146,6 +148,9 @@ function read(
     case "BinaryExpr": {
       const modifier = childrenOf(part("MatchingModifierClause"));
       const filters = COMPARISON.test(text(second)) && part("BoolModifier") === undefined;
+      const fills = childrenOf(part("FillModifier")).map(({ name }) => name);
+      const isFilled = (side: string): boolean =>
+        fills.includes("FillClause") || fills.includes(`Fill${side}Clause`);
       return {
         kind: "binary",
         start: node.from,
@@ -156,6 +161,7 @@ function read(
         right: read(last, query, modify, end),
         matching: labelListOf(modifier, query) ?? { keeps: false, labels: [] },
         isGrouped: modifier.length > 2,
+        isFilled: [isFilled("Left"), isFilled("Right")],
       };
     }
     case "FunctionCall":

@@ -166,3 +166,8 @@ test("annotations with the same failing template each report their own name", ()
     expect.stringContaining("description"),
   ]);
 });
+
+test("an alert does not get the labels that describe its metric", () => {
+  const tags = { __type__: "gauge", __unit__: "bytes", job: "db" };
+  expect(textsOf("").labelsOf(tags, SAMPLE)).toEqual({ job: "db" });
+});

@@ -34,6 +34,9 @@ test.each([
   ["a * on(i) (b * on(i) (c == 1)) > 1", ["a", "(b) and on(i) (c == bool  1)"]],
   ["count(up == 0) > 2", ["up"]],
   ["a > 1 unless b", ["a"]],
+  ["queue.depth bitand 4 > 0", ["queue.depth"]],
+  ["a - fill_right(0) b > 1", ["a"]],
+  ["a - on(x) fill_left(0) b > 1", ["b"]],
   ["a > 1 and b > 1", ["a", "b"]],
   ["(a and b) / c > 1", ["a", "b", "c"]],
   ["a > 1 or b > 1", ["a"]],
@@ -56,6 +59,7 @@ test.each([
   ["max_over_time((a / b)[1d:]) > 1", ["last_over_time(((a) and (b))[1d:])"]],
   ["a > 1 or b > 1", ["b"]],
   ['sum(a{code=~"5.."}) / sum(a) > 0.1', ['a{code!=""}', "a"]],
+  ["a - fill(0) b > 1", ["b"]],
   ['a{error_type="io"} > 1', ["a"]],
   ['a{ready="False"} > 0', ['a{ready!=""}']],
 ])("%s has data if only %j have series", (text, present) => {
@@ -176,5 +180,23 @@ test("one advisory lists the rules without data with their causes, and another n
   ]);
   expect(advisories).toEqual([
     expect.stringMatching(/^task valued, line 1: the label level uses \$value/),
+  ]);
+});
+
+test("a query that the parser does not know is said to be unwatched, unless its input is optional", async () => {
+  const script = (more) => `batch|queryProm('up default 0').every(1m)|alert()${more}`;
+  const tasks = [
+    { id: "plain", script: script(""), vars: {} },
+    { id: "optional", script: script(".optionalInput()"), vars: {} },
+  ];
+  const deps = {
+    clock: new VirtualClock(),
+    environment: makeTickEnvironment({ handlers: [] }),
+    isLogQuery: () => false,
+  };
+  expect((await promqlAdvisories(tasks, deps)).advisories).toEqual([
+    expect.stringMatching(
+      /^task plain, line 1: .*will not notice if the query's metrics disappear/,
+    ),
   ]);
 });
