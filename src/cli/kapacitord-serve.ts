@@ -13,6 +13,7 @@ import type { AlertmanagerRole, RunDaemon, RunningDaemon } from "#daemon/run-opt
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Random } from "#lib/random.ts";
+import { VERSION } from "#lib/version.ts";
 import type { DaemonShell } from "./kapacitord.ts";
 import { paceCollections, runtimeCollector } from "./process/gc-pacer.ts";
 import { JitPolicy } from "./process/jit-policy.ts";
@@ -72,7 +73,7 @@ async function serveWith(
   ]);
   const open: RunDaemon = runDaemon;
   log.info("kapacitor starting", {
-    version: version.VERSION,
+    version: VERSION,
     branch: version.BRANCH,
     commit: version.COMMIT,
   });

@@ -9,6 +9,7 @@ import { type LoadedConfig, type LoadOptions, loadConfig } from "#config/load.ts
 import { printConfig } from "#config/print.ts";
 import { instanceNumber } from "#config/sections/instance.ts";
 import { errorCode, errorMessage, isDiskFull } from "#lib/errors.ts";
+import { VERSION } from "#lib/version.ts";
 import type { Parsed } from "./arguments/definitions.ts";
 import { didYouMean, parse } from "./arguments/flags.ts";
 import { HelpRequested, UsageError } from "./errors.ts";
@@ -134,7 +135,7 @@ async function help(args: readonly string[], shell: DaemonShell): Promise<number
 }
 
 async function version(_args: Parsed, shell: DaemonShell): Promise<number> {
-  const { ORIGIN, PLATFORM, VERSION } = await import("#daemon/process/version.ts");
+  const { ORIGIN, PLATFORM } = await import("#daemon/process/version.ts");
   shell.out(`Kapacitor ${PLATFORM} version ${VERSION} ${ORIGIN}\n`);
   return 0;
 }

@@ -61,3 +61,7 @@ export const RECORDING_BUFFER_MAX = 1_000_000;
 export const RECORDING_RETRY_MAX_MS = 5_000;
 /** How often a rule's rejected samples are halved, in search of the duplicates among them. */
 export const RECORDING_SPLITS_MAX = 32;
+/** How long a write waits in all for a store that responds with 429. Queries look back five minutes. */
+export const RECORDING_THROTTLED_MAX_MS = 120_000;
+/** Maximum series in the result of one recording rule. */
+export const RECORDING_SERIES_MAX = 1_000_000;

@@ -140,6 +140,14 @@ describe("an answer is partial", () => {
     expect(remarks).not.toBeEmpty();
   });
 
+  test.each(["2 more warning annotations omitted", "12 more annotations omitted"])(
+    "but not because of the line %p",
+    async (last) => {
+      mock.beside = { warnings: ["PromQL warning: x", last] };
+      expect((await ask()).isWhole).toBe(true);
+    },
+  );
+
   test("but not because PromQL is asked in a strange way", async () => {
     const warnings = ["PromQL warning: quantile value should be between 0 and 1, got 2 (1:10)"];
     const infos = ["PromQL info: metric might not be a counter (1:6)"];

@@ -1,5 +1,6 @@
 /** `version`: prints the version of this executable. */
 
+import { VERSION } from "#lib/version.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command.ts";
 import { report } from "../output/output.ts";
@@ -10,7 +11,7 @@ export const version: Command = command({
   description: `Shows the version of this program, and the version of InfluxData Kapacitor whose API it implements.`,
   json: '{"platform", "version", "branch", "commit", "api"}',
   async run(_args, context) {
-    const { API_LEVEL, BRANCH, COMMIT, ORIGIN, PLATFORM, VERSION } = await import(
+    const { API_LEVEL, BRANCH, COMMIT, ORIGIN, PLATFORM } = await import(
       "#daemon/process/version.ts"
     );
     const origin = { branch: BRANCH, commit: COMMIT, api: API_LEVEL };

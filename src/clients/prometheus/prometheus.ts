@@ -19,7 +19,10 @@ import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
 import { parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
+import { mergeHeaders } from "#lib/http/http-headers.ts";
 import { MASK, redactUrl } from "#lib/http/redact-url.ts";
+import { retryAfterMs } from "#lib/http/retry-after.ts";
+import { VERSION } from "#lib/version.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { boundedText, type HttpOptions, httpRequest } from "../http.ts";
 import { networkErrorText } from "../send-error.ts";
@@ -137,12 +140,11 @@ export function postRemoteWrite(
   body: Uint8Array<ArrayBuffer>,
   context: QueryContext,
 ): Promise<void> {
-  const headers = {
-    ...access.headers,
+  const headers = mergeHeaders({ "User-Agent": `Kapacitor/${VERSION}` }, access.headers, {
     "Content-Type": "application/x-protobuf",
     "Content-Encoding": "snappy",
     "X-Prometheus-Remote-Write-Version": "0.1.0",
-  };
+  });
   const request = { method: "POST", headers, body };
   return send({ ...access, url }, "", request, context, async (sent) => sent.body?.cancel());
 }
@@ -202,8 +204,10 @@ async function send<T>(
       tls,
     });
     const response = await limit.wait(pending);
-    const { status } = response;
-    if (!response.ok) throw new ResponseError(await limit.wait(errorTextOf(response)), status);
+    if (!response.ok) {
+      const afterMs = retryAfterMs(response.headers.get("Retry-After"), clock.now().ms);
+      throw new ResponseError(await limit.wait(errorTextOf(response)), response.status, afterMs);
+    }
     return await read(response, limit);
   } catch (error) {
     const { aborted, reason } = limit.signal;
@@ -227,11 +231,14 @@ class ResponseError extends Error implements Retryable {
   override name = "ResponseError";
   readonly retryable: boolean;
   readonly status: number;
+  /** From `Retry-After`. */
+  readonly afterMs: number;
 
-  constructor(message: string, status = 200) {
+  constructor(message: string, status = 200, afterMs = 0) {
     super(message);
     this.retryable = status === 429 || status >= 500;
     this.status = status;
+    this.afterMs = afterMs;
   }
 }
 
@@ -248,6 +255,18 @@ export function isConflict(error: unknown): boolean {
   // Thanos responds with 409, and Prometheus and Mimir with 400.
   if (cause instanceof ResponseError && cause.status === 409) return true;
   return /out.of.order|duplicate.(?:sample|timestamp)/i.test(rejectionOf(error) ?? "");
+}
+
+/** The words of Mimir, Cortex and Thanos for a limit on series, as opposed to one on the rate. */
+const SERIES_LIMIT = /series.limit|max.(?:active.)?series|limit of [\d,]+ (?:active )?series/i;
+
+/** Describes the 429 with which a store has refused a write. Returns `undefined` for other errors. */
+export function throttlingOf(
+  error: unknown,
+): { readonly isSeriesLimit: boolean; readonly afterMs: number } | undefined {
+  const cause = error instanceof Error ? error.cause : undefined;
+  if (!(cause instanceof ResponseError) || cause.status !== 429) return undefined;
+  return { isSeriesLimit: SERIES_LIMIT.test(cause.message), afterMs: cause.afterMs };
 }
 
 async function readResponse(
@@ -324,10 +343,10 @@ async function endOf(splitter: SeriesSplitter, take: TakeSeries): Promise<QueryS
 
 /**
  * True if a warning means that data may be missing. Warnings about the query itself have a "PromQL"
- * prefix.
+ * prefix. After ten of them, a last line counts the others.
  */
 function isAboutData(warning: string): boolean {
-  return !/^PromQL (?:info|warning): /.test(warning);
+  return !/^PromQL (?:info|warning): |^\d+ more (?:\w+ )?annotations omitted$/.test(warning);
 }
 
 async function errorTextOf(response: Response): Promise<string> {

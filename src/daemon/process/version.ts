@@ -1,13 +1,9 @@
 /**
- * The names and versions by which this program identifies itself. The build sets version and
- * commit; from source they are "dev" and "unknown".
+ * The names and versions by which this program identifies itself. The build sets the commit; from
+ * source it is "unknown". `lib/version.ts` has the program's own version.
  */
 
-declare const BUILD_VERSION: string | undefined;
 declare const BUILD_COMMIT: string | undefined;
-
-/** The version of this program. */
-export const VERSION: string = typeof BUILD_VERSION === "string" ? BUILD_VERSION : "dev";
 
 /** Abbreviated commit of the sources. */
 export const COMMIT: string = typeof BUILD_COMMIT === "string" ? BUILD_COMMIT : "unknown";

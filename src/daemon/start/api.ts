@@ -24,12 +24,14 @@ import { sleep } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import { keepReloading } from "#lib/reloading.ts";
 import type { Statistic } from "#lib/statistic.ts";
+import { VERSION } from "#lib/version.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
 import { kafkaAdvisories } from "#rules/lint/kafka-hints.ts";
 import { queryError, sourceAdvisories } from "#rules/lint/query-hints.ts";
 import { sourceSettingAdvisories } from "#rules/lint/source-settings.ts";
+import { sqlWarnings } from "#rules/lint/sql-advisories.ts";
 import { taskHints } from "#rules/lint/task-hints.ts";
 import { SuggestionCache } from "#rules/suggestions/suggestion-cache.ts";
 import { pingInflux } from "../adapters/ping-influx.ts";
@@ -40,7 +42,7 @@ import { formatJsonLine, formatLogfmt } from "../log/log-format.ts";
 import { machineNames } from "../process/machine-names.ts";
 import { processProfiler } from "../process/profiler.ts";
 import { commandLine } from "../process/system.ts";
-import { API_LEVEL, COMMIT, VERSION } from "../process/version.ts";
+import { API_LEVEL, COMMIT } from "../process/version.ts";
 import { signOnSettings } from "../sign-on-settings.ts";
 import type { Base } from "./base.ts";
 import type { Subscribing } from "./subscriptions.ts";
@@ -159,6 +161,8 @@ function apiServices(parts: ApiDeps, operatorToken: OperatorToken): HttpServices
       ...kafkaAdvisories(config, engine.options.environment, task),
     ],
     queryAdvice: tasks.queryAdvice,
+    sqlAdvice: (task) =>
+      sqlWarnings(task, { ...engine.options, clock: base.run.clock, sql: engine.outside.sql }),
     queryError: (task) => queryError(engine.options.environment, task, engine.outside.prometheus),
     advice: (task) => taskHints(task, config, engine.options.environment, engine.outside),
     ...parts.history,

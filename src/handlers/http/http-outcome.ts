@@ -9,6 +9,7 @@
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { propertyAt } from "#lib/formats/json-access.ts";
 import { truncate } from "#lib/formats/truncate.ts";
+import { retryAfterMs } from "#lib/http/retry-after.ts";
 import { ERROR_BODY_MAX, ERROR_START_MAX } from "../limits.ts";
 import { shownUrl } from "../options/secrets.ts";
 import { isHtml, type ReceiverResponse, textAt } from "./response.ts";
@@ -155,15 +156,4 @@ function reasonsIn(errors: unknown): string {
   return Object.entries(errors)
     .map(([key, reason]) => `${key}: ${reasonsIn(reason)}`)
     .join(", ");
-}
-
-/**
- * Parses seconds (possibly fractional) or an HTTP date. Returns `undefined` if the header is
- * missing or malformed.
- */
-function retryAfterMs(header: string | null, nowMs: number): number | undefined {
-  if (header === null) return undefined;
-  if (/^\s*\d{1,9}(\.\d+)?\s*$/.test(header)) return Math.ceil(Number(header) * 1000);
-  const date = /[a-z]{3}/i.test(header) ? Date.parse(header) : Number.NaN;
-  return Number.isNaN(date) ? undefined : Math.max(0, date - nowMs);
 }

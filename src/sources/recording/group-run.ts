@@ -8,6 +8,7 @@ import { type OpenPromQuery, type ResultSeries, SourceError } from "#engine/io-p
 import type { RecordingRule, RunningGroup } from "#engine/prometheus/recording-group.ts";
 import { within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { RECORDING_SERIES_MAX } from "../limits.ts";
 import type { PrometheusQueries } from "../prometheus-queries.ts";
 import type { GroupResult, GroupStatuses, GroupStatusesDeps } from "./group-statuses.ts";
 import * as series from "./rule-series.ts";
@@ -88,7 +89,8 @@ export class GroupRun {
 
   markAllStale(ms: number): void {
     this.queue.presentMs = ms;
-    for (const rule of this.#rules) this.queue.add(series.staleMarkers(rule.series, [], ms));
+    for (const rule of this.#rules)
+      this.queue.add(rule.name, series.staleMarkers(rule.series, [], ms));
     this.queue.flush();
   }
 
@@ -106,11 +108,13 @@ export class GroupRun {
     const { failure, rules } = await this.#evaluate(group, tickMs - offsetMs);
     if (group.signal.aborted) return;
     group.setFailure(failure);
-    this.writeProblem = this.queue.takeProblem();
-    const error = this.writeProblem && `remote write failed: ${this.writeProblem}`;
-    const all = rules.map((one) =>
-      error && !one.error ? { ...one, error, causes: [one.name] } : one,
-    );
+    const { delay, losses } = this.queue.takeProblems();
+    this.writeProblem = losses.values().next().value ?? delay;
+    const all = rules.map((one) => {
+      const problem = losses.get(one.name) ?? delay;
+      if (!problem || one.error) return one;
+      return { ...one, error: `remote write failed: ${problem}`, causes: [one.name] };
+    });
     this.last = { id, task, tickMs, rules: all };
     this.#deps.statuses.report(this.last, everyMs, tickMs - offsetMs);
   }
@@ -155,7 +159,10 @@ export class GroupRun {
       rules.push({ name, seconds: (clock.monoMs() - sinceMs) / 1000, error, causes });
     }
     for (const removed of own.splice(group.rules.length))
-      queue.add(series.staleMarkers(removed.series, written.get(removed.name) ?? [], ms));
+      queue.add(
+        removed.name,
+        series.staleMarkers(removed.series, written.get(removed.name) ?? [], ms),
+      );
     await flush();
     return { failure, rules };
   }
@@ -167,6 +174,8 @@ export class GroupRun {
     const result: ResultSeries[] = [];
     let count = 0;
     const take = async (one: ResultSeries): Promise<void> => {
+      if (count === RECORDING_SERIES_MAX)
+        throw new Error(`the result has more than ${RECORDING_SERIES_MAX} series; aggregate them`);
       if (++count <= limit || limit <= 0) result.push(one);
     };
     const status = await rule.query.run({ time: { ms, ns: 0 } }, take, signal);
@@ -177,7 +186,10 @@ export class GroupRun {
     const samples = series.samplesOnlyIn(current, sameName);
     sameName.push(current);
     const isWhole = status?.isWarmingUp !== true;
-    this.queue.add(samples.concat(isWhole ? series.staleMarkers(rule.series, sameName, ms) : []));
+    this.queue.add(
+      rule.name,
+      samples.concat(isWhole ? series.staleMarkers(rule.series, sameName, ms) : []),
+    );
     rule.series = isWhole ? current : new Map([...rule.series, ...current]);
     return isWhole;
   }

@@ -6,6 +6,8 @@ import { GroupRun, type GroupRunDeps } from "./group-run.ts";
 import { GroupStatuses } from "./group-statuses.ts";
 
 export interface RecordingRulesDeps extends Omit<GroupRunDeps, "buffer" | "signal" | "statuses"> {
+  /** How long a single drop counts as a problem. It must outlast the delay of a health alert. */
+  readonly lossReportedMs: number;
   /** Chooses one member for each name. See `SharedDuties`. */
   readonly duties: Record<"share" | "end" | "actingFor", (name: string) => unknown>;
 }
@@ -54,14 +56,21 @@ export class RecordingRules implements Recorder {
     return this.#deps.statuses.mayLackSeries(query, ms);
   }
 
-  /** One problem for each `[[prometheus]]` entry to which a group cannot write. */
-  writeProblems(): readonly { name: string; problem: string; isBlind: true }[] {
-    const runs = [...this.#groups.values()].flatMap(({ run }) => (run.writeProblem ? run : []));
-    return [...Map.groupBy(runs, ({ entry }) => entry)].map(([entry, [run]]) => ({
-      name: `remote-write:${entry}`,
-      problem: `does not accept the series of recording rules: ${run?.writeProblem}`,
-      isBlind: true,
-    }));
+  /** One problem for each `[[prometheus]]` entry to which a group cannot write, or has lost samples. */
+  writeProblems(): readonly { name: string; problem: string; isBlind: boolean }[] {
+    const sinceMs = this.#deps.clock.monoMs() - this.#deps.lossReportedMs;
+    const problems = new Map<string, { problem: string; isBlind: boolean }>();
+    for (const { run } of this.#groups.values()) {
+      const { entry, queue, writeProblem } = run;
+      if (writeProblem !== "") {
+        const problem = `does not accept the series of recording rules: ${writeProblem}`;
+        problems.set(entry, { problem, isBlind: true });
+      } else if (queue.lastLoss !== undefined && queue.lastLoss.atMs > sinceMs) {
+        const problem = `has missed samples of recording rules: ${queue.lastLoss.problem}`;
+        problems.getOrInsert(entry, { problem, isBlind: false });
+      }
+    }
+    return [...problems].map(([entry, one]) => ({ name: `remote-write:${entry}`, ...one }));
   }
 
   close(): void {

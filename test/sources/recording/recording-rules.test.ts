@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { seriesOf } from "#clients/prometheus/series.ts";
+import { VirtualClock } from "#lib/clock.ts";
 import { RECORDING_BUFFER_MAX } from "#sources/limits.ts";
 import { mayRead, recordedSeries } from "#sources/recording/rule-series.ts";
 import { WriteQueue } from "#sources/recording/write-queue.ts";
@@ -161,6 +162,58 @@ describe("the store", () => {
     expect(errorsOf(running)).toEqual([expect.stringContaining("needs to be enabled")]);
   });
 
+  test("a limit on series fails only the rule that has a new series", async () => {
+    const { site, running } = siteWith([rule("pods", "pods"), rule("jobs", "up")]);
+    site.results.pods = hosts("old", "new");
+    site.beforeWrite = async (samples) => {
+      const known = samples.filter(({ labels }) => labels.host !== "new");
+      if (known.length === samples.length) return;
+      site.append(known);
+      throw ERRORS.series;
+    };
+    await site.tick(3);
+    const all = "10:1 20:1 30:1";
+    expect(site.series).toEqual({ "pods{host=old}": all, "jobs{host=a}": all });
+    expect(errorsOf(running)).toEqual([expect.stringContaining("active series limit"), ""]);
+    expect([site.holds("pods"), site.holds("jobs")]).toEqual([true, false]);
+    expect(site.members[0].writeProblems()).toMatchObject([{ isBlind: true }]);
+  });
+
+  test("a rate limit is retried after Retry-After, and leaves no gap", async () => {
+    const { site } = siteWith([rule("r", "up")]);
+    site.beforeWrite = () => Promise.reject(ERRORS.rate);
+    await site.tick(3);
+    expect(site.requests).toBe(1);
+    site.beforeWrite = async () => {};
+    await site.tick(2);
+    expect(site.series).toEqual({ "r{host=a}": "10:1 20:1 30:1 40:1 50:1" });
+    expect(site.members[0].writeProblems()).toEqual([]);
+  });
+
+  test("a write that is always throttled is dropped and reported, and later ones arrive", async () => {
+    const { site, running } = siteWith([rule("r", "up")]);
+    site.beforeWrite = async ([{ ms }]) => ms === START_MS + 10_000 && Promise.reject(ERRORS.rate);
+    await site.tick(16);
+    expect(site.series["r{host=a}"]).toMatch(/^20:1 .* 160:1$/);
+    expect(running.counts).toMatchObject({ samples_dropped: 1, samples_written: 15 });
+    expect(site.members[0].writeProblems()).toMatchObject([
+      { problem: expect.stringMatching(/has missed samples.*429/), isBlind: false },
+    ]);
+    await site.tick(6);
+    expect(site.members[0].writeProblems()).toEqual([]);
+  });
+
+  test("a rate limit drops nothing of the backlog of a long outage", async () => {
+    const { site, running } = siteWith([rule("r", "up")]);
+    site.beforeWrite = () => Promise.reject(ERRORS.down);
+    await site.tick(60);
+    let requests = 0;
+    site.beforeWrite = async () =>
+      requests++ % 2 === 0 && requests < 5 && Promise.reject(ERRORS.rate);
+    await site.tick(10);
+    expect(running.counts).toMatchObject({ samples_dropped: 0, samples_written: 70 });
+  });
+
   test("a write that hangs delays no other group", async () => {
     const { site, running } = siteWith([rule("slow", "up")]);
     site.define("h", [rule("fast", "up")]);
@@ -172,13 +225,17 @@ describe("the store", () => {
 
   test("a full buffer drops the oldest samples", () => {
     const buffer = { samples: RECORDING_BUFFER_MAX - 3 };
-    const queue = new WriteQueue({ buffer, send: () => new Promise(() => {}) });
+    const queue = new WriteQueue({
+      buffer,
+      clock: new VirtualClock(),
+      send: () => new Promise(() => {}),
+    });
     for (let ms = 0; ms < 10; ms++) {
-      queue.add([{ labels: new Uint8Array(), ms, value: 1 }]);
+      queue.add("r", [{ labels: new Uint8Array(), ms, value: 1 }]);
       queue.flush();
     }
     expect([buffer.samples, queue.counts.samples_dropped]).toEqual([RECORDING_BUFFER_MAX, 7]);
-    expect(queue.takeProblem()).toStartWith("the buffer is full");
+    expect(queue.takeProblems().losses.get("r")).toStartWith("the buffer is full");
   });
 });
 

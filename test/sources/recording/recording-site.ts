@@ -16,8 +16,8 @@ export const ERRORS = await (async () => {
   await using server = Bun.serve({ hostname: "127.0.0.1", port: 0, fetch: () => next });
   const access = { url: "", headers: {}, timeoutMs: 1, tls: { rejectUnauthorized: true } };
   const context = { clock: new VirtualClock(), signal: new AbortController().signal };
-  const errorOf = (status, text) => {
-    next = new Response(text, { status });
+  const errorOf = (status, text, headers = {}) => {
+    next = new Response(text, { status, headers });
     return postRemoteWrite(access, server.url.href, new Uint8Array(), context).catch((e) => e);
   };
   return {
@@ -25,6 +25,8 @@ export const ERRORS = await (async () => {
     order: await errorOf(400, "out of order sample"),
     invalid: await errorOf(400, "label value too long"),
     disabled: await errorOf(404, "remote write receiver needs to be enabled"),
+    series: await errorOf(429, "exceeded the active series limit (err-mimir-max-active-series)"),
+    rate: await errorOf(429, "exceeded the ingestion rate limit", { "Retry-After": "30" }),
     down: await errorOf(503, "unavailable"),
   };
 })();
@@ -71,6 +73,7 @@ export class RecordingSite {
       (_, i) =>
         new RecordingRules({
           ...{ clock: this.clock, log: silentLog, table, isSuspect: () => false },
+          lossReportedMs: 60_000,
           isRecording: (task) => this.#running.has(task),
           duties: {
             share() {},
