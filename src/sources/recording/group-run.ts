@@ -8,7 +8,6 @@ import { type OpenPromQuery, type ResultSeries, SourceError } from "#engine/io-p
 import type { RecordingRule, RunningGroup } from "#engine/prometheus/recording-group.ts";
 import { within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { RECORDING_SERIES_MAX } from "../limits.ts";
 import type { PrometheusQueries } from "../prometheus-queries.ts";
 import type { GroupResult, GroupStatuses, GroupStatusesDeps } from "./group-statuses.ts";
 import * as series from "./rule-series.ts";
@@ -171,17 +170,17 @@ export class GroupRun {
   async #record(group: RunningGroup, rule: RuleState, ms: number, sameName: series.RuleSeries[]) {
     const { limit, signal } = group;
     rule.query ??= this.#deps.prometheus.open({ ...group, text: rule.text });
-    const result: ResultSeries[] = [];
+    const result = new series.RecordedResult(rule, ms);
     let count = 0;
+    const isWithinLimit = (): boolean => count <= limit || limit <= 0;
     const take = async (one: ResultSeries): Promise<void> => {
-      if (count === RECORDING_SERIES_MAX)
-        throw new Error(`the result has more than ${RECORDING_SERIES_MAX} series; aggregate them`);
-      if (++count <= limit || limit <= 0) result.push(one);
+      count++;
+      if (isWithinLimit()) result.add(one);
     };
     const status = await rule.query.run({ time: { ms, ns: 0 } }, take, signal);
-    if (count > result.length) throw new Error(`exceeded limit of ${limit} with ${count} series`);
+    if (!isWithinLimit()) throw new Error(`exceeded limit of ${limit} with ${count} series`);
     if (status?.isWhole === false) throw new Error(`partial result: ${status.remarks.join("; ")}`);
-    const current = series.recordedSeries(rule, result, ms);
+    const current = result.series();
     // The store would reject what an earlier rule has written.
     const samples = series.samplesOnlyIn(current, sameName);
     sameName.push(current);

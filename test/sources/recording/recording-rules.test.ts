@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { seriesOf } from "#clients/prometheus/series.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { RECORDING_BUFFER_MAX } from "#sources/limits.ts";
-import { mayRead, recordedSeries } from "#sources/recording/rule-series.ts";
+import { mayRead, RecordedResult } from "#sources/recording/rule-series.ts";
 import { WriteQueue } from "#sources/recording/write-queue.ts";
 import { ERRORS, RecordingSite, rule, START_MS } from "./recording-site.ts";
 
@@ -100,9 +100,10 @@ describe("as in Prometheus", () => {
 });
 
 test("a native histogram fails the rule, instead of being recorded as its count", () => {
-  const result = [seriesOf('{"metric":{},"histogram":[1,{"count":"1","sum":"2"}]}')];
-  const state = { ...rule("r", "q"), series: new Map() };
-  expect(() => recordedSeries(state, result, 0)).toThrow("native histograms");
+  const result = new RecordedResult({ ...rule("r", "q"), series: new Map() }, 0);
+  result.add(seriesOf('{"metric":{},"histogram":[1,{"count":"1","sum":"2"}]}'));
+  result.add(seriesOf('{"metric":{"a":"b"},"value":[1,"1"]}'));
+  expect(() => result.series()).toThrow("native histograms");
 });
 
 test.each([
