@@ -7,7 +7,7 @@ import { list, named, object, optional } from "./schema.ts";
 const status = {
   health: oneOf(
     ["unused", "ok", "unknown", "slow", "broken", "failing"],
-    "The health of the receiver. The health is `unknown` if a member did not respond. It is also `unknown` if the last delivery attempt failed and the server has restarted since.",
+    "The health of the receiver, according to its last notification or test. The health is `unknown` if a member did not respond.",
   ),
   reason: string("A description of the problem. It is empty if nothing is wrong."),
   waiting: integer("The number of queued notifications."),

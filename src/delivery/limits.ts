@@ -45,6 +45,9 @@ export const OWN_FAILURE_MS = 120_000;
 /** Failures within this time count as one, because one reset connection can end several requests. */
 export const ONE_FAILURE_MS = 1_000;
 
+/** How much of an error a receiver's health record keeps, in characters. */
+export const STORED_ERROR_LENGTH_MAX = 1_000;
+
 /**
  * After this many consecutive failures, a handler's queued notifications fail without an attempt.
  */

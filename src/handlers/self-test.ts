@@ -217,12 +217,13 @@ export interface ServiceSelfTest {
 
 /**
  * The tests of all kinds that have one. Kinds in `disabled` (`-disable-handlers`) fail without
- * sending.
+ * sending. `onTested` gets the results of the tests that have used the configured address.
  */
 export function handlerTests(
   kinds: readonly HandlerKind[],
   services: HandlerServices,
   disabled: ReadonlySet<string> = new Set(),
+  onTested?: (kind: string, error: string) => void,
 ): readonly ServiceSelfTest[] {
   return kinds.flatMap((kind) => {
     const { test } = kind;
@@ -233,13 +234,15 @@ export function handlerTests(
         get options() {
           return test.options(services);
         },
-        run: async (options) =>
-          disabled.has(kind.kind)
-            ? HANDLER_DISABLED
-            : withTestTimeout(services.clock, async (signal) => {
-                const { success, message } = await test.run(options, services, { kind, signal });
-                return success ? undefined : message;
-              }),
+        async run(options) {
+          if (disabled.has(kind.kind)) return HANDLER_DISABLED;
+          const error = await withTestTimeout(services.clock, async (signal) => {
+            const { success, message } = await test.run(options, services, { kind, signal });
+            return success ? undefined : message;
+          });
+          if (Bun.deepEquals(options, test.options(services))) onTested?.(kind.kind, error ?? "");
+          return error;
+        },
       },
     ];
   });

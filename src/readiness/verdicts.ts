@@ -110,8 +110,11 @@ export class Verdicts {
         this.#names.map((name) => tags[name]),
       ],
     ]);
+    const draft = task ? handlerCalls : undefined;
+    const recipientsAt = (atMs: number) =>
+      delivery.recipients(event, { atMs, draft, groups: "busy" });
     return this.#outcomes.getOrInsertComputed(key, () =>
-      this.#paths.outcomeOf(delivery.recipients(event, task ? handlerCalls : undefined), taken),
+      this.#paths.outcomeOf(recipientsAt, taken),
     );
   }
 

@@ -2,14 +2,14 @@
 
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { contactOf, methodName, recipientName } from "#alert/handlers/receiver-name.ts";
-import type { Recipient, Sender } from "#alert/handlers/recipient.ts";
+import type { Recipient } from "#alert/handlers/recipient.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { INTEGRATION_KIND, serviceOfHandler } from "#alertmanager/integration.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
 import type { ReadinessPlace } from "#api/readiness.ts";
-import { type MethodFacts, NO_RECORD, planPages } from "#delivery/escalation/planned-pages.ts";
+import { isForLevel } from "#delivery/escalation/planned-pages.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { bestOf, WAKE_WITHIN_MS, WAKES, type Wakes, wakesOf } from "#domain/waking.ts";
@@ -33,15 +33,7 @@ interface Period extends Omit<Outcome, "text"> {
   readonly isLate?: true;
 }
 
-/** One of the waits before a page, and how to shorten it. */
-interface Delay extends Pick<Period, "advice" | "place"> {
-  readonly ms: number;
-}
-
-const STEP_ADVICE = "give the first person a method that rings, or escalate sooner";
-const stepDelay = (ms: number): Delay => ({ ms, advice: STEP_ADVICE, place: { page: "oncall" } });
-
-const REFUSED: MethodFacts = { ...NO_RECORD, failure: { sinceMs: 0, isRefused: true } };
+type RecipientsAt = (ms: number) => readonly Recipient[];
 
 /** Allows for the default `group_wait` in addition to a delay of exactly five minutes. */
 const TOTAL_DELAY_MAX_MS = WAKE_WITHIN_MS + 30_000;
@@ -73,9 +65,9 @@ export class WakingPaths {
   }
 
   /** `routes` are those that the alert takes. Returns `undefined` if nobody is notified at all. */
-  outcomeOf(recipients: readonly Recipient[], routes: readonly Route[]): Outcome | undefined {
+  outcomeOf(recipientsAt: RecipientsAt, routes: readonly Route[]): Outcome | undefined {
     // A reason means that the condition holds. Who is on call is checked for the whole week below.
-    const reached = recipients.filter(
+    const reached = recipientsAt(this.#week.from).filter(
       ({ isNotified, kind, reason }) =>
         (isNotified !== false || (kind === "oncall" && reason !== "")) &&
         kind !== "publish" &&
@@ -87,11 +79,11 @@ export class WakingPaths {
       one.kind,
       one.isNotified,
       one.afterMs,
-      one.sender,
+      one.error,
     ]);
     const key = JSON.stringify([paths, this.keyOfRoutes(routes)]);
     return this.#outcomes.getOrInsertComputed(key, () => ({
-      ...this.#worstOfWeek(reached, routes),
+      ...this.#worstOfWeek(reached, routes, recipientsAt),
       routes: [...new Set(reached.map(nameOf))],
       notes: this.#notesOn(reached, routes),
     }));
@@ -101,11 +93,18 @@ export class WakingPaths {
     return routes.map((route) => this.#routeNumbers.getOrInsert(route, this.#routeNumbers.size));
   }
 
-  #worstOfWeek(reached: readonly Recipient[], routes: readonly Route[]): Outcome {
+  #worstOfWeek(reached: readonly Recipient[], routes: readonly Route[], at: RecipientsAt): Outcome {
     const nowMs = this.#week.from;
     let worst: Outcome | undefined;
     for (let ms = nowMs; ms < this.#week.until && worst?.wakes !== "no";) {
-      const periods = reached.map((one) => this.#periodOf(one, routes, ms));
+      const then = ms === nowMs ? [] : at(ms);
+      const periods = reached.map((one) => {
+        const same = then.find(
+          ({ handler, topic }) => handler === one.handler && topic === one.topic,
+        );
+        const { afterMs, pages } = same ?? one;
+        return this.#periodOf({ ...one, afterMs, pages }, routes, ms);
+      });
       const wakes = bestOf(periods.map((one) => one.wakes));
       if (worst === undefined || WAKES.indexOf(wakes) < WAKES.indexOf(worst.wakes))
         worst = describe(wakes, periods, ms === nowMs ? "now" : formatStart(ms));
@@ -153,17 +152,12 @@ export class WakingPaths {
   }
 
   #periodOf(recipient: Recipient, routes: readonly Route[], ms: number): Period {
-    const { afterMs, condition, handler, isNotified, kind, sender, topic } = recipient;
+    const { afterMs, condition, handler, error, isNotified, kind, topic } = recipient;
     const [, escalation] =
       (kind === "oncall" && this.#escalations.get(keyOf(topic, handler))) || [];
-    const delay = {
-      ms: afterMs,
-      advice: `shorten the ${isOfRoute(handler) ? "group_wait of their route, or the delay of its receiver" : "delay of that handler"}`,
-      place: placeOf(handler),
-    };
     const period = escalation
-      ? this.#onCall(escalation, ms, delay)
-      : delayed(this.#service(topic, handler, kind, sender), [delay]);
+      ? this.#onCall(escalation, recipient, ms)
+      : inTime(this.#service(topic, handler, kind, error), afterMs, receiverRemedy(handler));
     const name = recipientName(handler, new Map());
     const own = isOfRoute(handler) ? routes.filter(({ receiver }) => receiver === name) : [];
     const until = Math.min(period.until, ...own.map((route) => nextMutingChangeMs(route, ms)));
@@ -178,7 +172,7 @@ export class WakingPaths {
     return { wakes: "unknown", until, text: `${period.text} if ${condition}` };
   }
 
-  #service(topic: string, handler: string, kind?: string, sender?: Sender): Period {
+  #service(topic: string, handler: string, kind?: string, known?: string): Period {
     const spec = this.#specOf(topic, handler);
     const service = serviceOfHandler(spec ?? { kind: kind ?? "" });
     const method = methodName(
@@ -188,33 +182,38 @@ export class WakingPaths {
     const owner = isOfRoute(handler) ? "receiver" : "handler";
     const text = spec ? `the ${owner} ${recipientName(handler, new Map())} (${method})` : method;
     const period = { wakes: wakesOf(service), text, until: Number.POSITIVE_INFINITY };
-    const error = period.wakes === "no" ? undefined : this.#senders.errorOf(topic, handler, sender);
+    const error =
+      period.wakes === "no" ? undefined : (this.#senders.errorOf(topic, handler) ?? known);
     return error === undefined ? period : failed(period, error, placeOf(handler));
   }
 
-  /** Delivery plans the pages of an alert that fires at time 0, and passes over failing methods. */
-  #onCall({ chain, fallbacks, steps, topic }: Escalation, ms: number, delay: Delay): Period {
+  #onCall(
+    { chain, fallbacks, steps, topic }: Escalation,
+    { afterMs: firstMs, handler: id, pages }: Recipient,
+    ms: number,
+  ): Period {
     const { oncall } = this.#deps;
     const { people, rotas } = targetsOf(steps);
     const { untilMs: until, ...order } = chain.orderAt(ms);
-    const methods = new Map<string, MethodFacts>();
-    for (const { handler } of order.steps.flatMap((step) => step.methods)) {
-      const { way = 0, who = "" } = contactOf(handler) ?? {};
-      const person = this.#people.get(who);
-      if (person && this.#senders.errorOfMethod(person, way)) methods.set(handler, REFUSED);
-    }
-    const { pages } = planPages({ ...order, methods, level: CRITICAL, startMs: 0, nowMs: 0 });
-    const dueMs = (who: string, way = 0): number =>
-      pages.find(({ handler }) => Bun.deepEquals(contactOf(handler), { who, way }))?.atMs ??
-      Infinity;
+    const timed = (period: Period, who: string, way = 0, remedy = STEP_REMEDY): Period => {
+      const page = pages.find(({ handler }) => Bun.deepEquals(contactOf(handler), { who, way }));
+      const isFirstLate = firstMs > TOTAL_DELAY_MAX_MS;
+      return inTime(
+        period,
+        page?.afterMs ?? Infinity,
+        isFirstLate && remedy === STEP_REMEDY ? receiverRemedy(id) : remedy,
+      );
+    };
     // A person without a valid contact method has no page, but explains why nobody is woken.
-    const paged = order.steps.filter((step) =>
-      step.methods.every(({ handler }) => pages.some((page) => page.handler === handler)),
+    const paged = order.steps.filter(
+      ({ methods }) =>
+        !methods.some((one) => isForLevel(one, CRITICAL)) ||
+        methods.some(({ handler }) => pages.some((page) => page.handler === handler)),
     );
     const line = [...new Set(paged.flatMap(({ person = "" }) => this.#people.get(person) ?? []))];
     const all = [
-      ...line.flatMap((one) => this.#methodsOf(one, delay, (way) => dueMs(one.id, way))),
-      ...fallbacks.map((id) => delayed(this.#service(topic, id), [delay, stepDelay(dueMs(id))])),
+      ...line.flatMap((one) => this.#methodsOf(one, timed)),
+      ...fallbacks.map((one) => timed(this.#service(topic, one), one)),
     ];
     const wakes = bestOf(all.map((one) => one.wakes));
     const names = [...new Set(all.flatMap((one) => (one.wakes === wakes ? one.text : [])))].join(
@@ -244,8 +243,7 @@ export class WakingPaths {
   /** Returns what each contact method for critical alerts does. A chat that cannot send is left out. */
   #methodsOf(
     person: PersonDefinition,
-    delay: Delay,
-    dueMs: (way: number) => number,
+    timed: (period: Period, who: string, way: number, remedy?: Remedy) => Period,
   ): readonly Period[] {
     const { id, name, ways } = person;
     const place = { page: "person", id } as const;
@@ -256,9 +254,13 @@ export class WakingPaths {
       const text = `${name}'s ${methodName(method)}`;
       if (error !== undefined)
         return period.wakes === "no" ? [] : failed({ ...period, text }, error, place);
-      const advice = "use that contact method sooner";
-      const ms = contactMethodOf(method).afterMs;
-      return delayed(period, [delay, stepDelay(dueMs(i) - ms), { ms, advice, place }]);
+      const isLate = contactMethodOf(method).afterMs > WAKE_WITHIN_MS / 2;
+      return timed(
+        period,
+        id,
+        i,
+        isLate ? { advice: "use that contact method sooner", place } : undefined,
+      );
     });
   }
 
@@ -280,10 +282,21 @@ function failed(period: Period, error: string, place: ReadinessPlace): Period {
   return { ...period, wakes: "no", text: `${period.text} cannot send: ${error}`, advice, place };
 }
 
-function delayed(period: Period, delays: readonly Delay[]): Period {
-  const delayMs = delays.reduce((sum, { ms }) => sum + ms, 0);
+/** How to make a late page earlier. */
+type Remedy = Pick<Period, "advice" | "place">;
+
+const STEP_REMEDY: Remedy = {
+  advice: "give the first person a method that rings, or escalate sooner",
+  place: { page: "oncall" },
+};
+
+const receiverRemedy = (handler: string): Remedy => ({
+  advice: `shorten the ${isOfRoute(handler) ? "group_wait and group_interval of their route, or the delay of its receiver" : "delay or the group interval of that handler"}`,
+  place: placeOf(handler),
+});
+
+function inTime(period: Period, delayMs: number, remedy: Remedy): Period {
   if (period.wakes === "no" || delayMs <= TOTAL_DELAY_MAX_MS) return period;
-  const { ms: _, ...remedy } = delays.reduce((a, b) => (b.ms > a.ms ? b : a));
   const text = `${period.text} is paged only after ${formatDuration(delayMs)}`;
   return { ...period, ...remedy, wakes: "no", text, isLate: true };
 }

@@ -66,9 +66,9 @@ export async function explainRoutes(
   const recipients =
     event === undefined
       ? []
-      : (at ? delivery.recipientsAt(event, at.ms) : delivery.recipients(event)).map((one) =>
-          recipientJson(one, services),
-        );
+      : delivery
+          .recipients(event, at ? { atMs: at.ms } : { groups: "live" })
+          .map((one) => recipientJson(one, services));
   return {
     file: config?.source.file ?? "",
     routes: config === undefined ? [] : treeJson(config, labels, (at ?? clock.now()).ms),
@@ -123,7 +123,7 @@ export function explainScript(
           silences.matching(event).length > 0 ||
           reached.some((route) => mutingIntervals(route, state.time.ms).length > 0);
         const recipients = delivery
-          .recipients(event, handlerCalls)
+          .recipients(event, { draft: handlerCalls })
           .map((one) => recipientJson(one, services));
         const routed = routes.topics.routes(topic, event);
         const hasChoices = routed && (routes.config?.route.routes.length ?? 0) > 0;
@@ -221,7 +221,7 @@ function inhibitorJson({ id, labels, rule }: Inhibitor): AlertRoutes["inhibited-
 }
 
 function recipientJson(
-  { afterMs, isNotified, people, sender: _, ...rest }: Recipient,
+  { afterMs, isNotified, people, error: _, pages: __, ...rest }: Recipient,
   { oncall }: Pick<OncallFeature, "oncall">,
 ): AlertRecipient {
   const steps = people.map(({ person, afterMs }) => {

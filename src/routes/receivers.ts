@@ -1,7 +1,7 @@
 /** Lists each receiver once, however many handlers, people and members send for it. */
 
 import { contactOf } from "#alert/handlers/receiver-name.ts";
-import { attemptsKey } from "#alert/history/last-attempts.ts";
+import { attemptsKey } from "#alert/history/last-sends.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { Integration } from "#alertmanager/config/receivers.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
@@ -34,7 +34,6 @@ const HEALTHS: readonly Status["health"][] = [
   "broken",
   "failing",
 ];
-const FAILED_EARLIER = "The last attempt failed, and there has been none since the restart.";
 const IDLE: Status = { health: "unused", reason: "", waiting: 0, sentMs: 0 };
 
 export async function listReceivers(services: Uses): Promise<ReceiverList> {
@@ -78,10 +77,8 @@ function acrossMembers(states: readonly HandlerState[], isIncomplete: boolean): 
       .map((same) => Math.max(...same.map((one) => one.waiting)))
       .reduce((a, b) => a + b);
     const merged = { ...first, ...combine(all), waiting };
-    if (merged.health !== "unused" && merged.health !== "ok") return [merged];
-    if (all.some(({ failedMs }) => failedMs > merged.sentMs))
-      return [{ ...merged, health: "unknown", reason: FAILED_EARLIER }];
-    return [isIncomplete ? { ...merged, health: "unknown" } : merged];
+    const isInDoubt = isIncomplete && (merged.health === "unused" || merged.health === "ok");
+    return [isInDoubt ? { ...merged, health: "unknown" } : merged];
   });
 }
 

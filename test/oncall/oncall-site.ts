@@ -10,7 +10,6 @@ import { addressEntries } from "#oncall/entered-addresses.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import { personalCalendars } from "#oncall/ical/personal-calendars.ts";
 import { listedMethods } from "#oncall/listed-methods.ts";
-import { failedTests } from "#oncall/notifications/failed-tests.ts";
 import { type OncallDeps, OncallService } from "#oncall/oncall-service.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
 import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
@@ -27,7 +26,6 @@ export function tablesOf(shared: {
   | "calendarLinks"
   | "personalCalendars"
   | "listedMethods"
-  | "failedTests"
   | "addressEntries"
 > {
   return {
@@ -37,7 +35,6 @@ export function tablesOf(shared: {
     calendarLinks: shared.of(calendarLinks),
     personalCalendars: shared.of(personalCalendars),
     listedMethods: shared.of(listedMethods),
-    failedTests: shared.of(failedTests),
     addressEntries: shared.of(addressEntries),
   };
 }

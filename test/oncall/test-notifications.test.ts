@@ -4,9 +4,7 @@ import { expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/events/event.ts";
 import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { failedTests } from "#oncall/notifications/failed-tests.ts";
 import { TestNotifier } from "#oncall/notifications/test-notifications.ts";
-import { MemoryTable } from "#test/alert/shared-table.ts";
 import { bench, connect, event, FakeKind, quiet } from "../alert/support.ts";
 import { oncallSite } from "./oncall-site.ts";
 
@@ -45,7 +43,6 @@ test("each contact method of each person is tested once, with its error", async 
   const rota = { id: "storage", zone, people: ["anna", "ben", "chris"], turn: "daily" };
   await site.service.saveRota(rota);
   const rehearsals = new TestNotifier({
-    failedTests: new MemoryTable(failedTests),
     clock,
     send: (...notice) => service.people.try(...notice),
   });

@@ -5,6 +5,7 @@ import { defineHandler } from "#alert/handlers/handler.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL } from "#alert/level.ts";
 import { slack } from "#handlers/kinds/slack.ts";
+import { testReceiver } from "#routes/editor/route-editor.ts";
 import { listReceivers } from "#routes/receivers.ts";
 import { usesTopics } from "#routes/topic-usage.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
@@ -92,7 +93,7 @@ describe.each(repeats([3, 1]))("on %d members", (members) => {
 
   test.each([
     ["last notification", { health: "ok", "last-sent": expect.any(String) }],
-    ["failure", { health: "unknown" }],
+    ["failure", { health: "failing", reason: "400" }],
   ])("a fallback keeps its %s across a restart", (what, expected) => {
     const site = open(members);
     if (what === "failure") site.rejecting.add("old");
@@ -113,7 +114,58 @@ receivers:
     expect(receiver(site.at(3), "team: chat")).toMatchObject({ health: "failing", reason: "400" });
     site.resolve({ alertname: "A" });
     restartAll(site.at(60));
-    expect(receiver(site, "team: chat").health).toBe("unknown");
+    expect(receiver(site, "team: chat")).toMatchObject({ health: "failing", reason: "400" });
+  });
+
+  test("a test on one member decides the health on all, until the address changes", () => {
+    const site = open(members);
+    const send = (member) =>
+      site.call(
+        ({ alerts, clock, cluster }) =>
+          testReceiver(
+            { body: { name: "team: chat" } },
+            { ...cluster, clock, delivery: alerts.reports },
+          ),
+        member,
+      );
+    const health = () => {
+      site.sim.run(1000);
+      return receiver(site, "team: chat").health;
+    };
+    site.fire({ alertname: "A" });
+    site.at(20).rejecting.add("chat");
+    site.silence([{ name: "alertname", value: "A" }]);
+    send(1);
+    expect(health()).toBe("failing");
+    restartAll(site);
+    site.load(file().replace("group_wait: 1s", "group_wait: 2s"));
+    expect(health()).toBe("failing");
+    site.rejecting.clear();
+    send(2);
+    expect(health()).toBe("ok");
+    site.rejecting.add("chat");
+    send(0);
+    expect(health()).toBe("failing");
+    site.load(file("elsewhere"));
+    expect(health()).toBe("ok");
+  });
+
+  test("a failed test of a contact method shows in its rota, which still pages that person", () => {
+    const site = open(members);
+    const sendTest = () =>
+      site.call(({ cluster }) => cluster.oncall.tests.sendOne(cluster.oncall.people()[0], 0), 1);
+    site.load(
+      "route: {receiver: p}\nreceivers: [{name: p, rota_configs: [{steps: [{people: anna}]}]}]",
+    );
+    site.down.add("anna");
+    sendTest();
+    site.down.clear();
+    restartAll(site.at(20));
+    expect(receiver(site, "p").reason).toMatch(/^anna .*: refused$/);
+    site.fire({ alertname: "A" });
+    site.sim.run(60_000);
+    expect(site.received.map(({ to }) => to)).toEqual(["anna"]);
+    expect(receiver(site, "p").health).toBe("ok");
   });
 
   test("a rota is one receiver for all its people and topics, and names who cannot be reached", () => {

@@ -16,13 +16,9 @@ export interface Recipient {
   readonly people: readonly { readonly person: string; readonly afterMs: number }[];
   /** Describes the handler's steps and loops, if it has any. */
   readonly steps?: readonly string[];
-  readonly sender: Sender;
-}
-
-/** Whether a handler can send now, as far as this member knows. */
-export interface Sender {
-  /** Equal for handlers with the same kind and options, on all members. */
-  readonly receiverKey: string;
+  /** The first page of each contact method and fallback of an on-call handler, earliest first. */
+  readonly pages: readonly { readonly handler: string; readonly afterMs: number }[];
+  /** Why the handler cannot send now, as far as is known without sending. */
   readonly error: string | undefined;
 }
 

@@ -192,6 +192,7 @@ function apiServices(parts: ApiDeps, operatorToken: OperatorToken): HttpServices
       kinds: HANDLER_KINDS,
       disabled: run.disabledHandlers,
       services: { ...alerting.services, publish: () => {} },
+      onTested: (kind, error) => alerting.alerts.reports.recordServiceTest(kind, error),
       checkSource: async (of, signal) => {
         const { checkSource } = await import("../adapters/check-source.ts");
         await checkSource(of, overrides.current(), { clock, signal });

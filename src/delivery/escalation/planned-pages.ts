@@ -121,7 +121,7 @@ interface Attempt {
 }
 
 /** A method without a record of the alert may never send it, so it counts as stuck. */
-export const NO_RECORD: MethodFacts = {
+const NO_RECORD: MethodFacts = {
   page: undefined,
   isUndelivered: false,
   failure: undefined,

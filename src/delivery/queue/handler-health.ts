@@ -46,6 +46,11 @@ export class HandlerHealth {
     return this.#reason;
   }
 
+  /** The last attempt's error, if only this member has it. */
+  get ownReason(): string {
+    return this.#isOwnFailure ? this.reason : "";
+  }
+
   worked(): void {
     this.#reason = "";
     this.#firstFailedAt = undefined;

@@ -32,6 +32,8 @@ export interface HandlerQueueDeps {
   readonly reachability?: Reachability | undefined;
   /** Only for a contact method. Called when `isHeld` becomes true. */
   readonly held?: (() => void) | undefined;
+  /** See `ReceiverHealth.record`. */
+  attempted?(error: string): void;
 }
 
 interface Job {
@@ -118,6 +120,16 @@ export class HandlerQueue implements WatchedQueue {
     this.#counters.lastError = NO_CONNECTION;
     this.health.failed(event, NO_CONNECTION);
     this.#deps.reachability?.recordSkipped(this);
+  }
+
+  /** A failure that says something about this member, and nothing about the receiver. */
+  get memberFailure(): string {
+    return this.health.reason === NO_CONNECTION ? NO_CONNECTION : this.health.ownReason;
+  }
+
+  #recordFailure(event: AlertEvent, error: string, next?: "will not retry"): void {
+    this.health.failed(event, error, next);
+    if (error !== NO_CONNECTION) this.#deps.attempted?.(error);
   }
 
   forgetFailure(): void {
@@ -315,6 +327,7 @@ export class HandlerQueue implements WatchedQueue {
       this.#counters.sent++;
       this.sentMs = this.#deps.clock.now().ms;
       this.health.worked();
+      this.#deps.attempted?.("");
       this.quota?.reset();
       this.#end(job, outcome, "sent");
       return;
@@ -325,7 +338,7 @@ export class HandlerQueue implements WatchedQueue {
     if (outcome.kind === "failed") {
       this.#failures = 0;
       this.#counters.failed++;
-      this.health.failed(event, error, "will not retry");
+      this.#recordFailure(event, error, "will not retry");
       // Recorded as sent, so that neither a retry nor another owner repeats it.
       this.#end(job, { kind: "sent", note: error }, "failed");
       return;
@@ -333,7 +346,7 @@ export class HandlerQueue implements WatchedQueue {
     if (this.#isPutOff(job, outcome)) {
       this.#counters.slowed++;
       if (kind === "slower") this.health.slowed(error, this.#jobs.size);
-      else this.health.failed(event, error);
+      else this.#recordFailure(event, error);
       this.#isPausedByError = kind !== "slower";
       this.#enter(job, entry.level, entry.number);
       job.notification.throttled?.();
@@ -342,7 +355,7 @@ export class HandlerQueue implements WatchedQueue {
     }
     this.#failures = kind === "rejected" ? 0 : this.#failures + 1;
     this.#counters[kind === "rejected" ? "failed" : "retried"]++;
-    this.health.failed(event, error);
+    this.#recordFailure(event, error);
     this.#end(job, outcome, "failed");
     if (this.#failures < CONSECUTIVE_FAILURES) return;
     for (const waiting of this.waiting().toReversed()) this.#end(waiting, outcome, "failed");

@@ -37,6 +37,7 @@ import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
 import { Attempt } from "../queue/attempt.ts";
 import { HandlerQueue, type HandlerQueueDeps } from "../queue/handler-queue.ts";
+import type { ReceiverHealth } from "../queue/receiver-health.ts";
 import type { ChatMessages } from "./chat/message-updates.ts";
 import { Grouper } from "./grouping/grouper.ts";
 import type { Notification } from "./notification.ts";
@@ -58,6 +59,7 @@ export interface HandlerIdentity {
 /** All handlers share one object. */
 export interface ActiveHandlerDeps
   extends Pick<HandlerQueueDeps, "limits" | "reachability" | "receiverQueues"> {
+  readonly health: ReceiverHealth;
   /** See `NotificationLog.committed`. */
   committed(): Promise<void> | undefined;
   wake(record: LogRecord): void;
@@ -109,6 +111,7 @@ export class ActiveHandler {
   specHash: number | undefined;
   readonly #running: Running | undefined;
   #sending: Sending | undefined;
+  #health: { readonly address: string; readonly key: string } | undefined;
   /** The reason why the handler cannot run here; empty when it can. */
   readonly #broken: string;
 
@@ -229,6 +232,7 @@ export class ActiveHandler {
       limits,
       handler,
       held,
+      attempted: (error) => deps.health.record(this.healthKey, error),
     });
     this.#sending = { sender, queue };
     return this.#sending;
@@ -317,6 +321,42 @@ export class ActiveHandler {
   /** Records that another member has sent an event to the receiver. */
   sentElsewhere(event: Pick<AlertEvent, "id">): void {
     this.#queue?.health.sentElsewhere(event);
+  }
+
+  /**
+   * Identifies the receiver in `ReceiverHealth`. The address can come from the configuration. The key
+   * is empty for a handler that only passes its notifications on.
+   */
+  get healthKey(): string {
+    const { checked, opened } = this.#running ?? {};
+    if (!checked?.kind.external || checked.kind.onCall !== undefined) return "";
+    const address = opened?.receiver?.() ?? "";
+    if (this.#health?.address !== address)
+      this.#health = { address, key: digestOf(this.receiverKey, address).toString(36) };
+    return this.#health.key;
+  }
+
+  /** The verdict that all reports show: the last attempt's error, or `undefined` without an attempt. */
+  get #lastError(): string | undefined {
+    const [own, key] = [this.#failure(), this.healthKey];
+    if (key === "") return own || (this.sentMs > 0 ? "" : undefined);
+    return (own && this.#queue?.memberFailure) || this.#running?.deps.health.errorOf(key);
+  }
+
+  /** Like `reason`, but from the attempts of all members and handlers, including tests. */
+  get shownReason(): string {
+    return this.#lastError || this.#broken || (this.#running?.fit.problem ?? "");
+  }
+
+  /** Says why notifications do not get through now, as far as is known without sending. */
+  get obstacle(): string {
+    const hanging = this.isHanging ? "a request gets no response" : "";
+    return this.#lastError || this.#broken || this.quotaError || hanging;
+  }
+
+  /** True if the last of this handler's own attempts has failed. */
+  get isFailing(): boolean {
+    return this.#failure() !== "";
   }
 
   /** Cancels a queued or in-flight notification. */
@@ -472,11 +512,9 @@ export class ActiveHandler {
     return this.#failure() || this.#broken || (this.#running?.fit.problem ?? "");
   }
 
-  /** Says why the event would not get through now, as far as this member can tell without sending. */
+  /** Like `obstacle`, and also checks the address that the event would go to. */
   whyUnsendable(event: RaisedEvent): string | undefined {
-    const invalid = this.#broken || this.#running?.opened.whyUnsendable?.(event);
-    const hanging = this.isHanging ? "a request gets no response" : undefined;
-    return invalid || this.#failure() || this.quotaError || hanging;
+    return this.#running?.opened.whyUnsendable?.(event) || this.obstacle || undefined;
   }
 
   get hasOnlyTemplateError(): boolean {
@@ -510,12 +548,13 @@ export class ActiveHandler {
     return this.#queue?.waitedMs ?? 0;
   }
 
-  #condition({ sent, waiting }: Readonly<DeliveryCounters>): HandlerCondition {
+  #condition({ waiting }: Readonly<DeliveryCounters>): HandlerCondition {
     if (this.#running === undefined) return "broken";
-    if (this.#failure() !== "") return "failing";
+    const error = this.#lastError;
+    if (error) return "failing";
     if (this.#running.fit.problem !== "") return "broken";
     if (waiting > 0 && this.#queue?.receiverQueue.isThrottled) return "slow";
-    return sent > 0 ? "ok" : "unused";
+    return error === undefined ? "unused" : "ok";
   }
 
   /**

@@ -22,6 +22,7 @@ import { HandlerLog } from "../log/handler-log.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import type { LogRecord } from "../log/record.ts";
 import { type CanConnect, Reachability } from "../queue/reachability.ts";
+import { ReceiverHealth } from "../queue/receiver-health.ts";
 import { ReceiverQueues } from "../queue/receiver-queue.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { inlineId } from "./inline-handler-ids.ts";
@@ -59,6 +60,7 @@ export interface Attaching {
 
 export class HandlerRegistry {
   readonly reachability: Reachability;
+  readonly health: ReceiverHealth;
   readonly #deps: HandlerRegistryDeps;
   readonly #handlers = new Map<string, readonly ActiveHandler[]>();
   readonly #ofStoppedTasks: StoppedTaskHandlers;
@@ -73,7 +75,9 @@ export class HandlerRegistry {
         .filter(reachesPeople)
         .map(({ url }) => url);
     this.reachability = new Reachability(clock, deps.buffer, urls, deps.canConnect);
+    this.health = new ReceiverHealth(clock);
     this.#handlerDeps = {
+      health: this.health,
       reachability: this.reachability,
       limits,
       receiverQueues: new ReceiverQueues(clock, limits.inFlightMax),

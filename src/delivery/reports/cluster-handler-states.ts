@@ -1,16 +1,14 @@
 /** Collects the state of the handlers from all members, because any of them may have sent. */
 
-import type { LastAttempts } from "#alert/history/last-attempts.ts";
+import type { LastSends } from "#alert/history/last-sends.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { type AskDeps, askMembers } from "#cluster/rpc/ask-members.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
-import type { Clock } from "#lib/clock.ts";
 import { type HandlerState, readHandlerStates } from "./calls/read-handler-states.ts";
 import type { PastAttempts } from "./handler-states.ts";
 
 export interface ClusterHandlerStatesDeps extends AskDeps {
-  readonly clock: Clock;
-  readonly lastAttempts: Pick<LastAttempts, "read">;
+  readonly lastSends: Pick<LastSends, "read">;
   readonly reports: { handlerStates(past: PastAttempts): readonly HandlerState[] };
 }
 
@@ -23,11 +21,9 @@ export interface HandlerStates {
 
 export class ClusterHandlerStates {
   readonly #deps: ClusterHandlerStatesDeps;
-  readonly #startedMs: number;
 
   constructor(deps: ClusterHandlerStatesDeps) {
     this.#deps = deps;
-    this.#startedMs = deps.clock.now().ms;
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */
@@ -53,8 +49,7 @@ export class ClusterHandlerStates {
   }
 
   async #readLocal(): Promise<readonly HandlerState[]> {
-    const { lastAttempts, reports } = this.#deps;
-    const attempts = await lastAttempts.read();
-    return reports.handlerStates({ attempts, startedMs: this.#startedMs });
+    const { lastSends, reports } = this.#deps;
+    return reports.handlerStates(await lastSends.read());
   }
 }

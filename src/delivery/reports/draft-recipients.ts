@@ -4,14 +4,13 @@ import type { RaisedEvent } from "#alert/events/event.ts";
 import type { Recipient } from "#alert/handlers/recipient.ts";
 import { LEFT_TO_ROUTES } from "#alert/traces/trace-reasons.ts";
 import type { PropertyCall } from "#tick/environment.ts";
-import type { DeliveryContext } from "../context.ts";
 import { OTHER_SOURCE } from "../handlers/global-topic-handlers.ts";
 import type { HandlerManager } from "../handlers/handler-manager.ts";
-import { pathsOf } from "./recipients.ts";
+import { type PredictionContext, pathsOf } from "./recipients.ts";
 
 /** `calls` are the handler properties of the alert node. They replace those of the saved script. */
 export function draftRecipients(
-  context: DeliveryContext,
+  context: PredictionContext,
   event: RaisedEvent,
   calls: readonly PropertyCall[],
   inspectInline: HandlerManager["inspectInline"],

@@ -1,7 +1,7 @@
 /** Describes this member's handlers for the list of receivers. */
 
 import type { HandlerReport } from "#alert/handlers/handler-report.ts";
-import { type Attempts, attemptsKey } from "#alert/history/last-attempts.ts";
+import { type Attempts, attemptsKey } from "#alert/history/last-sends.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import { formatTargets } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
@@ -10,52 +10,42 @@ import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { HandlerState } from "./calls/read-handler-states.ts";
 
-export interface PastAttempts {
-  /** By `attemptsKey`. */
-  readonly attempts: ReadonlyMap<string, Readonly<Attempts>>;
-  /** When this member started, in wall-clock ms. */
-  readonly startedMs: number;
-}
+/** By `attemptsKey`. */
+export type PastAttempts = ReadonlyMap<string, Readonly<Attempts>>;
 
-const NEVER: Attempts = { sentMs: 0, failedMs: 0 };
+const NEVER: Attempts = { sentMs: 0 };
 
 /** `reports` are in the order of the registry. */
 export function handlerStatesOf(
   { registry, routing }: DeliveryContext,
   reports: readonly HandlerReport[],
-  { attempts, startedMs }: PastAttempts,
+  attempts: PastAttempts,
 ): readonly HandlerState[] {
   const relayed = relayedAttempts(registry.all(), attempts);
   return registry.all().flatMap((handler, i) => {
     const { topic, id } = handler.identity;
     const { health = "unused", waiting = 0 } = reports[i] ?? {};
-    const { reason } = handler;
     const isReplaced = handler.checked?.isGlobal && routing.replacesGlobals(topic, {});
     // A replaced handler still sends the recoveries of its earlier alerts, and may fail at that.
-    if (topic === PEOPLE_TOPIC || (isReplaced && waiting === 0 && health !== "failing")) return [];
+    if (topic === PEOPLE_TOPIC || (isReplaced && waiting === 0 && !handler.isFailing)) return [];
     const key = attemptsKey(topic, id);
-    const { sentMs, failedMs, elsewhere } = merged(attempts.get(key), relayed.get(key));
-    // An unused handler with attempts since the start has been edited, so those say nothing.
-    const isRestarted = health === "unused" && Math.max(sentMs, failedMs) <= startedMs;
+    const { sentMs, elsewhere } = merged(attempts.get(key), relayed.get(key));
     return {
       topic,
       id,
       ...describe(handler),
-      health: isRestarted && sentMs > failedMs ? "ok" : health,
-      reason,
+      health,
+      reason: handler.shownReason,
       waiting,
       sentMs: Math.max(sentMs, handler.sentMs),
-      failedMs: isRestarted && failedMs > sentMs ? failedMs : 0,
+      failedMs: 0,
       ...(elsewhere && { elsewhere }),
     };
   });
 }
 
 /** The history records the attempts of a fallback under the rota that has relayed them. */
-function relayedAttempts(
-  handlers: readonly ActiveHandler[],
-  attempts: PastAttempts["attempts"],
-): PastAttempts["attempts"] {
+function relayedAttempts(handlers: readonly ActiveHandler[], attempts: PastAttempts): PastAttempts {
   const relayed = new Map<string, Attempts>();
   for (const { escalation, identity } of handlers) {
     const { onCall } = escalation ?? {};
@@ -69,11 +59,7 @@ function relayedAttempts(
 
 function merged(a: Attempts = NEVER, b: Attempts = NEVER): Attempts {
   const { elsewhere } = (a.elsewhere?.ms ?? 0) >= (b.elsewhere?.ms ?? 0) ? a : b;
-  return {
-    sentMs: Math.max(a.sentMs, b.sentMs),
-    failedMs: Math.max(a.failedMs, b.failedMs),
-    ...(elsewhere && { elsewhere }),
-  };
+  return { sentMs: Math.max(a.sentMs, b.sentMs), ...(elsewhere && { elsewhere }) };
 }
 
 /** These options never hold a secret, unlike a URL. */

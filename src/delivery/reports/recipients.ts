@@ -2,17 +2,26 @@
 
 import type { RaisedEvent } from "#alert/events/event.ts";
 import { receiverName } from "#alert/handlers/receiver-name.ts";
-import type { Recipient, Sender } from "#alert/handlers/recipient.ts";
+import type { Recipient } from "#alert/handlers/recipient.ts";
 import { OK } from "#alert/level.ts";
 import { type MatchVerdict, matchValues } from "#alert/options/match.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topics/topic-table.ts";
+import type { Route } from "#alertmanager/routes.ts";
 import { formatSteps } from "#domain/escalation-steps.ts";
 import type { DeliveryContext } from "../context.ts";
-import { forecast } from "../decision/forecast.ts";
+import { forecast, type Subject } from "../decision/forecast.ts";
 import { startEscalation } from "../escalation/timers.ts";
 import { LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { testEventOf } from "../receivers/handler-tests.ts";
+
+/**
+ * What the alert's groups have done before: nothing (`idle`, the default), what they really have
+ * (`live`), or sent another alert a moment ago (`busy`), which is the worst case.
+ */
+export type GroupState = "idle" | "live" | "busy";
+
+export type PredictionContext = DeliveryContext & { readonly groups?: GroupState | undefined };
 
 /** A handler that an alert comes to, with the event as that handler gets it. */
 export interface Path {
@@ -25,11 +34,11 @@ export interface Path {
 }
 
 function pathTo(
-  context: DeliveryContext,
+  context: PredictionContext,
   handler: ActiveHandler,
   event: RaisedEvent,
   via?: Path,
-  routeWaitMs?: number,
+  route?: Route,
 ): Path {
   let known: Recipient | undefined;
   return {
@@ -37,19 +46,19 @@ function pathTo(
     event,
     via,
     get recipient(): Recipient {
-      known ??= recipientOf(context, handler, event, routeWaitMs);
+      known ??= recipientOf(context, handler, event, route);
       return known;
     },
   };
 }
 
-export function recipientsOf(context: DeliveryContext, event: RaisedEvent): readonly Recipient[] {
+export function recipientsOf(context: PredictionContext, event: RaisedEvent): readonly Recipient[] {
   return pathsOf(context, event).map(({ recipient }) => recipient);
 }
 
 /** The handlers in a script are known only if this member runs its task. */
 export function pathsOf(
-  context: DeliveryContext,
+  context: PredictionContext,
   event: RaisedEvent,
   byTask = scriptHandlers(context),
 ): readonly Path[] {
@@ -70,7 +79,7 @@ export function scriptHandlers({
 }
 
 function* ofTopic(
-  context: DeliveryContext,
+  context: PredictionContext,
   event: RaisedEvent,
   seen: Set<string>,
   via?: Path,
@@ -85,9 +94,7 @@ function* ofTopic(
     : []) {
     const { routed } = handler;
     const route = routed && routing.routeOf(routed, event.topic, event);
-    if (!route) continue;
-    const waitMs = routed.groups || routed.pages ? route.groupWaitMs : 0;
-    yield pathTo(context, handler, event, via, waitMs);
+    if (route) yield pathTo(context, handler, event, via, route);
   }
   for (const handler of registry.of(event.topic).filter((one) => isListed(one) && !one.routed)) {
     const path = pathTo(context, handler, event, via);
@@ -98,29 +105,31 @@ function* ofTopic(
   }
 }
 
-export function senderOf({ clock }: DeliveryContext, handler: ActiveHandler): Sender {
-  const error = handler.whyUnsendable(testEventOf(handler, clock));
-  return { receiverKey: handler.receiverKey, error };
+export function errorOf({ clock }: DeliveryContext, handler: ActiveHandler): string | undefined {
+  return handler.whyUnsendable(testEventOf(handler, clock));
 }
 
 const NOBODY: MatchVerdict = { kind: "differs", why: "nobody is on call" };
 
-/** `routeWaitMs` is given for a handler that a route leads to. */
+/** `route` is given for a handler that a route leads to. */
 function recipientOf(
-  context: DeliveryContext,
+  context: PredictionContext,
   handler: ActiveHandler,
   event: RaisedEvent,
-  routeWaitMs?: number,
+  route?: Route,
 ): Recipient {
   const { id, kind, spec, topic } = handler.identity;
   const isOnCall = handler.checked?.kind.onCall !== undefined;
   // The handlers of the people have the match and the delays of an on-call handler.
-  const acting = isOnCall
-    ? context.registry.of(topic).find(({ escalation }) => escalation?.onCall?.id === id)
-    : handler;
-  const waitMs = routeWaitMs ?? (spec?.group == null ? 0 : (acting?.checked?.group?.waitMs ?? 0));
-  const afterMs = waitMs + (acting?.escalation?.afterMs() ?? 0);
-  const people = isOnCall ? peopleOf(context, handler, event, waitMs) : [];
+  const methodsIn = (of: string) =>
+    context.registry.of(of).filter(({ escalation }) => escalation?.onCall?.id === id);
+  const [methods = []] = isOnCall
+    ? [methodsIn(route ? event.topic : topic), methodsIn(topic)].filter((one) => one.length > 0)
+    : [];
+  const acting = isOnCall ? methods[0] : handler;
+  const { pages, people } = pagesOf(context, methods, event, route);
+  const ownMs = acting && sendsAfterMs(context, acting, event, route);
+  const afterMs = wholeSeconds(pages[0]?.afterMs ?? ownMs ?? 0);
   const matched = handler.routed
     ? ({ kind: "matches" } as const)
     : (acting?.match(event, OK) ?? NOBODY);
@@ -141,35 +150,84 @@ function recipientOf(
     condition,
     values: matchValues(condition, event),
     afterMs,
-    sender: senderOf(context, handler),
+    error: errorOf(context, handler),
+    pages,
     people: verdict.kind === "differs" ? [] : people,
     ...(steps.length > 0 && { steps }),
   };
 }
 
-/** Forecasts the escalation of a new alert, and lists the first page of each person. */
-function peopleOf(
-  context: DeliveryContext,
-  { identity }: ActiveHandler,
-  given: RaisedEvent,
-  waitMs: number,
-): Recipient["people"] {
+const wholeSeconds = (ms: number): number => Math.round(ms / 1000) * 1000;
+
+/** Returns when a handler first sends a new alert, apart from any escalation. */
+function sendsAfterMs(
+  context: PredictionContext,
+  handler: ActiveHandler,
+  event: RaisedEvent,
+  route: Route | undefined,
+): number {
+  const { escalation, routed } = handler;
+  if (route && routed?.groups) {
+    if (context.groups === "live") return context.routing.groupWaitMs(routed, route, event);
+    return Math.max(route.groupWaitMs, isBusy(context, route) ? route.groupIntervalMs : 0);
+  }
   const nowMs = context.clock.now().ms;
-  // Without an ID, the alert has no earlier notifications or acknowledgements.
+  const { earliestMs, leavesAtMs } = subjectOf(context, handler, event, route);
+  return Math.max(earliestMs, leavesAtMs(nowMs + (escalation?.afterMs() ?? 0))) - nowMs;
+}
+
+/** With `group_by: ['...']`, no other alert has the same group. */
+const isBusy = ({ groups }: PredictionContext, route: Route | undefined): boolean =>
+  groups === "busy" && route?.groupBy !== "all";
+
+/** Makes up the handler's record of a new alert. Without an ID, it has no earlier notifications. */
+function subjectOf(
+  context: PredictionContext,
+  handler: ActiveHandler,
+  given: RaisedEvent,
+  route: Route | undefined,
+): Subject & { readonly earliestMs: number } {
+  const { groups, identity, log } = handler;
   const event = { ...given, id: "" };
-  const subjects = context.registry.of(identity.topic).flatMap((handler) => {
-    if (handler.escalation?.onCall?.id !== identity.id) return [];
-    const record = Object.assign(new LogRecord(handler.log, event.id), { event, decided: event });
-    startEscalation(context, record, event, nowMs);
-    const leavesAtMs = (dueMs: number, isLaterStep = false): number =>
-      isLaterStep ? dueMs : dueMs + waitMs;
-    return { handler, record, leavesAtMs };
-  });
-  const pages = [...forecast(context, subjects, nowMs, true)]
-    .map(([{ escalation, log }, atMs]) => ({
-      person: escalation?.onCall?.person ?? receiverName(log.id),
-      afterMs: Math.round((atMs - nowMs) / 1000) * 1000,
-    }))
+  const record = Object.assign(new LogRecord(log, ""), { event, decided: event, tags: event.tags });
+  const { intervalMs = 0, waitMs = 0 } = groups?.policyOf(record) ?? {};
+  const isLive = context.groups === "live" && identity.topic === event.topic;
+  return {
+    handler,
+    record,
+    leavesAtMs(dueMs, isLaterStep = false) {
+      if (groups && isLive) return groups.sendsAtMs(record, dueMs, isLaterStep);
+      return isLaterStep && groups?.hurriesSteps ? dueMs : dueMs + waitMs;
+    },
+    // The earlier alert's escalation goes on meanwhile, so the interval and the steps do not add up.
+    earliestMs: context.clock.now().ms + (isBusy(context, route) ? intervalMs : 0),
+  };
+}
+
+/** Forecasts the escalation of a new alert, which passes over the methods that cannot send. */
+function pagesOf(
+  context: PredictionContext,
+  methods: readonly ActiveHandler[],
+  event: RaisedEvent,
+  route: Route | undefined,
+): Pick<Recipient, "pages" | "people"> {
+  const nowMs = context.clock.now().ms;
+  const subjects = methods.map((handler) => subjectOf(context, handler, event, route));
+  for (const { handler, record } of subjects) {
+    startEscalation(context, record, { ...event, id: "" }, nowMs);
+    if (errorOf(context, handler) === undefined) continue;
+    const retry = { event, handler: handler.log.id, tries: 1, failedAt: 0, firstFailedAt: 0 };
+    record.progress.retry = { ...retry, isRefused: true };
+  }
+  const times = forecast(context, subjects, nowMs, true);
+  const all = subjects
+    .flatMap(({ earliestMs, handler }) => {
+      const [atMs, { escalation, log }] = [times.get(handler), handler];
+      if (atMs === undefined) return [];
+      const person = escalation?.onCall?.person ?? receiverName(log.id);
+      return { person, handler: log.id, afterMs: wholeSeconds(Math.max(atMs, earliestMs) - nowMs) };
+    })
     .sort((a, b) => a.afterMs - b.afterMs);
-  return [...Map.groupBy(pages, ({ person }) => person).values()].flatMap((own) => own.slice(0, 1));
+  const firsts = all.filter((page) => page === all.find(({ person }) => person === page.person));
+  return { pages: all, people: firsts.map(({ afterMs, person }) => ({ person, afterMs })) };
 }

@@ -133,6 +133,13 @@ export class AlertGroups {
     return this.#groups.get(rowKey({ id, slot }));
   }
 
+  /** Returns the time until a new alert with these labels is flushed, in ms. See `#join`. */
+  waitMs(slot: string, route: Route, tags: Labels): number {
+    const group = this.#groups.get(rowKey(new AlertGroup(route, slot, groupLabelsOf(route, tags))));
+    if (group === undefined || group.isOver) return route.groupWaitMs;
+    return Math.max(0, group.flushAt - this.#deps.clock.monoMs());
+  }
+
   alerts(): Iterable<GroupedAlert> {
     return this.#alerts.values();
   }

@@ -13,6 +13,8 @@ export interface ServiceTesterDeps {
   readonly kinds: readonly HandlerKind[];
   /** Kinds disabled with `-disable-handlers`. Their tests are listed, but fail. */
   readonly disabled?: ReadonlySet<string> | undefined;
+  /** See `handlerTests`. */
+  readonly onTested?: (kind: string, error: string) => void;
   /** Configuration is read when a test runs, so that overrides apply. */
   readonly services: HandlerServices;
   /**
@@ -39,7 +41,7 @@ export function serviceTestsOf(deps: ServiceTesterDeps): readonly ServiceTest[] 
     run: async (given: ServiceTest["options"]) =>
       name === "influxdb" ? testInflux(given, deps) : testSource(name, given, deps),
   }));
-  return [...handlerTests(deps.kinds, deps.services, deps.disabled), ...others];
+  return [...handlerTests(deps.kinds, deps.services, deps.disabled, deps.onTested), ...others];
 }
 
 async function testSource(

@@ -6,12 +6,10 @@
 import type { RaisedEvent } from "#alert/events/event.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
-import type { SharedTable } from "#lib/shared-records.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { OWN_TESTS_MAX } from "../limits.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
-import { type FailedTest, testKeyOf } from "./failed-tests.ts";
 import { shiftNotificationEvent } from "./shift-notification-event.ts";
 
 export interface TestResult {
@@ -29,7 +27,6 @@ export interface TestResult {
 
 export interface TestNotifierDeps {
   readonly clock: Clock;
-  readonly failedTests: SharedTable<FailedTest>;
   /**
    * Sends an event through a contact method, by 0-based index, with a timeout. Resolves with the
    * error, or "".
@@ -74,11 +71,6 @@ export class TestNotifier {
     return this.#send("", person, at);
   }
 
-  /** Returns 0 unless the last test of the contact method has failed. */
-  failedMs(person: PersonDefinition, at: number): number {
-    return this.#deps.failedTests.get(testKeyOf(person, at))?.atMs ?? 0;
-  }
-
   #try(rota: string, person: PersonDefinition): readonly Promise<TestResult>[] {
     const { id: who, ways } = person;
     if (ways.length === 0) {
@@ -99,13 +91,6 @@ export class TestNotifier {
       message: `TEST for ${name}: this is a test notification${rota && ` for the rota ${rota}`}. Acknowledge it to test the return path.${place}`,
     });
     const error = await this.#deps.send(who, at, event);
-    const [{ failedTests }, key] = [this.#deps, testKeyOf(person, at)];
-    // The caller needs the result even if the disk is full.
-    await Promise.allSettled([
-      error === ""
-        ? failedTests.get(key) && failedTests.delete(key)
-        : failedTests.put({ key, atMs: Math.floor(event.time.ms) }),
-    ]);
     return { who, way: at + 1, kind: ways[at]?.kind ?? "", ...(error === "" ? {} : { error }) };
   }
 }

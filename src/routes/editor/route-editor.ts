@@ -9,6 +9,7 @@ import { INFO } from "#alert/level.ts";
 import { ruleOf } from "#alert/message/alert-view.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { type AlertmanagerConfig, configOf, routingTree } from "#alertmanager/config/config.ts";
+import { handlerIdOf } from "#alertmanager/config/handlers.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { allRoutes, matchRoutes } from "#alertmanager/routes.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
@@ -181,9 +182,9 @@ export async function testReceiver(
     throw notFound(`there is no receiver named ${JSON.stringify(body.name)}`);
   const sent = receiver.integrations.map(async ({ kind, name: id, options }) => ({
     target: serviceEntryOf(options)?.kind ?? options.type,
-    error: await delivery.testUnattached({
+    error: await delivery.testDefinition({
       topic: RULES_TOPIC,
-      id: `${name}/${id}`,
+      id: handlerIdOf(name, id),
       kind,
       options,
       match: "",

@@ -157,6 +157,16 @@ export class Grouper {
     return (this.groupOf(record) ?? this.#groupFor(record, undefined)).key;
   }
 
+  /** Returns the timers that apply to the record. */
+  policyOf(record: LogRecord): GroupPolicy {
+    return (this.groupOf(record) ?? this.#groupFor(record, undefined)).policy;
+  }
+
+  /** True if a later step of an escalation leaves without waiting for the timers. */
+  get hurriesSteps(): boolean {
+    return !this.#isUnrelated;
+  }
+
   /** Returns the `group_wait` of the record's route, or 0. */
   waitMsOf(record: LogRecord): number {
     return (this.groupOf(record) ?? this.#groupFor(record, undefined)).route?.waitMs ?? 0;
@@ -307,7 +317,10 @@ export class Grouper {
     const clock = this.#clock;
     const group = this.groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;
-    const queuedMs = group.expected.has(record) ? nowMs + this.#dueMs(group) : 0;
+    const queuedMs =
+      group.expected.has(record) || (record.id === "" && group.expected.size > 0)
+        ? nowMs + this.#dueMs(group)
+        : 0;
     // If the pending message leaves before the record is due, the record waits for a new one.
     if (queuedMs >= dueMs) return queuedMs;
     return this.firstChanceMs(record, dueMs, group);

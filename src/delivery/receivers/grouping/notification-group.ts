@@ -37,7 +37,7 @@ interface GroupMessage {
 }
 
 export class NotificationGroup {
-  readonly #policy: GroupPolicy;
+  readonly policy: GroupPolicy;
   readonly key: string;
   readonly route: RouteGroup | undefined;
   /** The alert ID of its messages. */
@@ -82,7 +82,7 @@ export class NotificationGroup {
   constructor(policy: GroupPolicy, key: string, topic: string, id: string, route?: RouteGroup) {
     // The groups of a former receiver are keyed by their IDs.
     const plainName = key === id ? id : `${topic}${key && `:${key}`}`;
-    this.#policy = route
+    this.policy = route
       ? { ...policy, waitMs: route.waitMs, intervalMs: route.intervalMs }
       : policy;
     this.route = route;
@@ -109,7 +109,7 @@ export class NotificationGroup {
   }
 
   dueIfOpenedAt(openedAt: number): number {
-    const { burst, intervalMs, waitMs } = this.#policy;
+    const { burst, intervalMs, waitMs } = this.policy;
     const allowedAt = burst ? (burst.sentAt[0] ?? 0) + burst.periodMs : Number.NEGATIVE_INFINITY;
     return Math.max(openedAt + waitMs, this.sentAt + intervalMs, allowedAt);
   }
@@ -120,7 +120,7 @@ export class NotificationGroup {
    */
   beginStage(stage: number, id: string, nowMs: number): boolean {
     const last = this.#stages?.get(stage);
-    if (last && last.id !== id && nowMs < last.atMs + this.#policy.intervalMs) return false;
+    if (last && last.id !== id && nowMs < last.atMs + this.policy.intervalMs) return false;
     this.#stages ??= new Map();
     this.#stages.set(stage, { id, atMs: nowMs });
     return true;
@@ -154,7 +154,7 @@ export class NotificationGroup {
   isComplete(now: number): boolean {
     if (now < this.dueAt && this.expected.size > 0) return false;
     if (this.waiting.size >= this.expected.size) return true;
-    this.gatherUntil ??= now + this.#policy.waitMs;
+    this.gatherUntil ??= now + this.policy.waitMs;
     return now >= this.gatherUntil;
   }
 
@@ -215,7 +215,7 @@ export class NotificationGroup {
     const isLast = atMs >= Math.min(last?.atMs ?? 0, nowMs);
     // Messages that are closer together than the interval probably come from two members. This
     // member's own messages never cross, even if a backlog sends them in quick succession.
-    const windowMs = Math.min(CROSSED_REQUEST_WINDOW_MS, this.#policy.intervalMs / 2);
+    const windowMs = Math.min(CROSSED_REQUEST_WINDOW_MS, this.policy.intervalMs / 2);
     const isClose = last !== undefined && Math.abs(atMs - last.atMs) < windowMs;
     const mayCross = isClose && (isSentByPeer || last.isSentByPeer);
     if (mayCross && last.level !== groupLevel) this.#crossed = isLast ? last : message;
@@ -265,7 +265,7 @@ export class NotificationGroup {
    * before its recovery is sent.
    */
   get staleRecord(): LogRecord | undefined {
-    if (this.#policy.isBundle) return undefined;
+    if (this.policy.isBundle) return undefined;
     const late = (this.#late?.atMs ?? 0) > (this.last?.atMs ?? 0) ? this.#late : undefined;
     return (
       this.#recordToCorrect(this.last) ??

@@ -21,7 +21,7 @@ const HandlerState = Type.Object({
   waiting: Count,
   /** The member's last success, in Unix ms, or 0. */
   sentMs: Type.Number(),
-  /** The time of its last attempt, if that failed and the member has restarted since, or 0. */
+  /** Always 0. Members of 2.0.0 require it. */
   failedMs: Type.Number(),
   /** See `Attempts`. */
   elsewhere: Type.Optional(Type.Object({ by: Text, ms: Type.Number() })),

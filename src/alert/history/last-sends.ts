@@ -1,4 +1,4 @@
-/** Finds each handler's last attempts in the history, which outlives restarts and edits. */
+/** Finds each handler's last notification in the history, which outlives restarts and edits. */
 
 import { isOfRoute } from "#domain/service-names.ts";
 import { HISTORY_STEP_PARTS } from "../limits.ts";
@@ -7,9 +7,8 @@ import type { ReadablePart } from "./history-log.ts";
 
 /** In wall-clock ms, or 0 for never. */
 export interface Attempts {
-  /** The last success and the last failure of this member. */
+  /** The last success of this member. */
   sentMs: number;
-  failedMs: number;
   /** The last notification that another member has reported. */
   elsewhere?: { readonly by: string; readonly ms: number };
 }
@@ -18,20 +17,20 @@ export interface Attempts {
 export const attemptsKey = (topic: string, handler: string): string =>
   isOfRoute(handler) ? handler : JSON.stringify([topic, handler]);
 
-export interface LastAttemptsDeps {
+export interface LastSendsDeps {
   parts(): Promise<readonly ReadablePart[]>;
   pause(): Promise<void>;
   self(): string;
 }
 
-export class LastAttempts {
-  readonly #deps: LastAttemptsDeps;
+export class LastSends {
+  readonly #deps: LastSendsDeps;
   readonly #known = new Map<string, Attempts>();
   /** Full parts never gain lines, so each is read once. */
   #lastPartId = 0;
   #scan: Promise<void> | undefined;
 
-  constructor(deps: LastAttemptsDeps) {
+  constructor(deps: LastSendsDeps) {
     this.#deps = deps;
   }
 
@@ -58,15 +57,11 @@ export class LastAttempts {
   }
 
   #record(end: EndOf): void {
-    const outcome = outcomeOf(end);
-    if (outcome !== "told" && outcome !== "failed") return;
+    if (outcomeOf(end) !== "told") return;
     const { atMs, by, handler, inlineTopic = end.topic } = end;
     const key = attemptsKey(inlineTopic, handler);
-    const known = this.#known.getOrInsertComputed(key, () => ({ sentMs: 0, failedMs: 0 }));
-    const isOwn = by === this.#deps.self();
-    if (isOwn && outcome === "failed") known.failedMs = Math.max(known.failedMs, atMs);
-    else if (isOwn) known.sentMs = Math.max(known.sentMs, atMs);
-    else if (outcome === "told" && atMs > (known.elsewhere?.ms ?? 0))
-      known.elsewhere = { by, ms: atMs };
+    const known = this.#known.getOrInsertComputed(key, () => ({ sentMs: 0 }));
+    if (by === this.#deps.self()) known.sentMs = Math.max(known.sentMs, atMs);
+    else if (atMs > (known.elsewhere?.ms ?? 0)) known.elsewhere = { by, ms: atMs };
   }
 }
