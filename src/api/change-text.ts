@@ -35,10 +35,13 @@ export const WITHHELD: Readonly<Record<NonNullable<ChangeDetails["withheld"]>, s
 export const LOST = "lost to a concurrent change";
 
 /** Such as "disabled rule cpu". */
-export function changeText({ kind, name, verb }: ChangeEntry): string {
+export function changeText({ kind, name, parts = [], verb }: ChangeEntry): string {
   const subject =
     kind === "alertmanager" ? name.replace(/^config$/, "").replace("team:", "of team ") : name;
-  return `${verb}d ${KIND_NAMES[kind]} ${subject}`.trim();
+  return (
+    `${verb}d ${KIND_NAMES[kind]} ${subject}`.trim() +
+    (parts.length > 0 ? `: ${parts.join(", ")}` : "")
+  );
 }
 
 /** Such as "by anna in the web UI". */

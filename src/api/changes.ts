@@ -22,6 +22,15 @@ export const ChangeEntry = named("ChangeEntry", {
   via: oneOf(["ui", "api", "apply", "load"]),
   batch: string("Equal for the changes of one request, such as an `apply`."),
   comment: optional(string()),
+  parts: optional(list(string(), "The routes, receivers and sections that were edited.")),
+  effects: optional(
+    list(string(), "How the request changed who is paged, as far as was recorded."),
+  ),
+  relevant: optional(
+    boolean(
+      "In an incident: true if the change names the incident's rule or one of its receivers.",
+    ),
+  ),
   restores: optional(string("The ID of the change that was restored or undone.")),
   member: optional(string("The ID of the member, if the definition is local to it.")),
   lost: optional(boolean("True if a concurrent change on another member has replaced this one.")),
@@ -55,7 +64,9 @@ export const RestoreBody = named("RestoreBody", {
   undo: optional(
     boolean("Selects the version before the change. This is the default for a deletion."),
   ),
-  secrets: optional(map(string(), "Values for the names in `missing-secrets`.")),
+  secrets: optional(map(string(), "The whole values for the names in `missing-secrets`.")),
+  keep: optional(list(string(), "The names in `missing-secrets` that keep their current secret.")),
+  "new-secrets": optional(boolean("Confirms the values in `different-secrets`.")),
 });
 export type RestoreBody = Static<typeof RestoreBody>;
 
@@ -66,6 +77,14 @@ export const RestorePlan = named("RestorePlan", {
   effects: list(string(), "How the restore changes who is paged."),
   warnings: list(string()),
   "missing-secrets": list(string(), "The secrets that you must enter again."),
+  prompts: list(
+    object({ name: string(), masked: string(), "can-keep": boolean() }),
+    "For each missing secret: its value with masks, and whether `keep` may name it.",
+  ),
+  "different-secrets": optional(
+    list(string(), "The entered secrets that are not known to be those of that version."),
+  ),
+  "saved-by": optional(string("Who has saved that version.")),
 });
 export type RestorePlan = Static<typeof RestorePlan>;
 
@@ -85,8 +104,11 @@ export const endpoints = {
     query: query({
       ...TIME_RANGE,
       kind,
-      name: string("The ID of a definition, or a glob pattern."),
-      author: string(),
+      name: string(
+        "Part of a definition's ID or of an edited route or receiver, or a glob pattern.",
+      ),
+      author: string("Part of the author's name. Like `name`, it ignores case."),
+      exact: flag("Makes `name` and `author` match only whole names."),
       batch: string(),
       offset: PAGING.offset,
       limit: PAGING.limit,

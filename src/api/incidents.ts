@@ -33,6 +33,10 @@ export const Incident = named("Incident", {
   began: time(),
   ended: nullable(time()),
   response: string("A text that says who acknowledged the incident."),
+  explanation: optional(
+    string("Who was not notified and why. For a resolved incident, it needs a recorded obstacle."),
+  ),
+  silences: list(string(), "The IDs of the silences that mute or have muted the incident."),
   description: string(),
   labels: map(string()),
   links: AlertLinks,

@@ -36,6 +36,12 @@ export const RecipientStatus = named("RecipientStatus", {
   person: optional(string("The person's ID.")),
   method: string("The service or contact method, such as Slack or SMS. May be empty."),
   state,
+  missed: optional(
+    oneOf(
+      ["silenced", "inhibited", "muted"],
+      "What kept the page back when it was due, if the alert was acknowledged afterwards.",
+    ),
+  ),
   cause: optional(
     string(
       "The reason for the state, such as the receiver's error message or the inhibiting alert.",

@@ -43,9 +43,7 @@ export type RuleChange = Static<typeof RuleChange>;
 
 export const NoisyRule = named("NoisyRule", {
   rule: optional(string()),
-  task: string(
-    "The ID of the rule's task. It is empty for alerts that another tool has sent to Kapacitor.",
-  ),
+  task: string("The ID of the rule's task. It is empty if there is no such task."),
   woke: integer("The number of this rule's alerts that woke someone."),
   incidents: optional(integer()),
   last: time(),
@@ -59,9 +57,7 @@ export type NoisyRule = Static<typeof NoisyRule>;
 
 export const RulePages = named("RulePages", {
   rule: string(),
-  task: string(
-    "The ID of the rule's task. It is empty for alerts that another tool has sent to Kapacitor.",
-  ),
+  task: string("The ID of the rule's task. It is empty if there is no such task."),
   pages: integer(
     "The number of this rule's incidents that paged someone. An incident counts if at least one of its alerts came from this rule.",
   ),

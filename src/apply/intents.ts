@@ -21,6 +21,8 @@ export const Origin = Type.Object({
   address: Type.String(),
   via: Type.Optional(oneOf(["ui", "api", "apply", "load"])),
   comment: Type.Optional(Type.String()),
+  /** See `storedEffects`. */
+  effects: Type.Optional(Type.Array(Type.String())),
   /** The change whose version is restored. */
   restores: Type.Optional(Type.String()),
 });

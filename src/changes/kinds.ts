@@ -21,6 +21,7 @@ import { idOf } from "#definitions/definition.ts";
 import { type JsonRecord, text } from "#definitions/json.ts";
 import { handlerOfKey } from "#definitions/kinds/handler.ts";
 import { DESCRIPTORS, type Kind } from "#definitions/kinds/registry.ts";
+import type { Change } from "#definitions/plan.ts";
 import { filePaths } from "#definitions/plan.ts";
 import { settingsText } from "#definitions/settings-text.ts";
 import type { Runtime } from "#lib/runtime.ts";
@@ -159,6 +160,20 @@ export const nameOf = ({ kind, key }: Target): string => KIND_HISTORY[kind].name
 export function editOf(target: Target, before: Version, after: Version): Edit {
   const name = target.kind === "token" ? String((after ?? before)?.body["name"]) : nameOf(target);
   return { ...target, name, before, after };
+}
+
+/** Returns `undefined` for a kind that has no files. */
+export function changeOf(
+  { after, before, key, kind, name }: Edit,
+  nowMs: number,
+): Change | undefined {
+  if (kind === "override" || kind === "user" || kind === "token") return undefined;
+  const team = (before ?? after)?.team;
+  const [old, next] = [before, after].map((one) => {
+    const definition = one && DESCRIPTORS[kind].actual(one.body, nowMs);
+    return definition ? { ...definition, team } : undefined;
+  });
+  return { kind, key, name, path: "", before: old, after: next };
 }
 
 export function sealer({

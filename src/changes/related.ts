@@ -1,5 +1,6 @@
 /** Finds the changes that may explain an incident, or why it did not page somebody. */
 
+import { recipientName } from "#alert/handlers/receiver-name.ts";
 import type { ChangeEntry } from "#api/changes.ts";
 import type { RecipientStatus } from "#api/notifications.ts";
 import { idOf } from "#definitions/definition.ts";
@@ -58,5 +59,17 @@ export async function relatedChanges(
     one.kind === "handler" ? topics.has(JSON.parse(one.key)[0]) : related.has(idOf(one)),
   );
   const changes = await entriesJson(found.slice(-RELATED_MAX).toReversed(), services);
-  return changes.length === 0 ? {} : { changes };
+  const names = new Set([
+    ...alerts.flatMap(({ tags, task }) => [task, tags?.["alertname"]]),
+    ...(recipients ?? []).map(({ handler }) =>
+      recipientName(handler.split(":")[0] ?? "", new Map()),
+    ),
+  ]);
+  const patterns = [...names].flatMap((name) => (name ? RegExp.escape(name) : []));
+  const naming = new RegExp(`(?<![\\w-])(?:${patterns.join("|") || "(?!)"})(?![\\w-])`);
+  const marked = changes.map((one) => {
+    const texts = [one.name, ...(one.parts ?? []), ...(one.effects ?? [])];
+    return texts.some((text) => naming.test(text)) ? { ...one, relevant: true } : one;
+  });
+  return changes.length === 0 ? {} : { changes: marked };
 }

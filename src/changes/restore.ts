@@ -1,23 +1,30 @@
 /** Brings back an earlier version as a new change, with the checks of a save. */
 
 import type { RestoreBody, RestorePlan } from "#api/changes.ts";
-import { type EffectServices, effectsOf } from "#apply/advice/effects.ts";
+import { type EffectServices, effectsOf, storedEffects } from "#apply/advice/effects.ts";
 import { checkedSteps } from "#apply/apply.ts";
-import { checksumOf, type Entry, type Sealed, type Version } from "#apply/history/entry.ts";
+import {
+  checksumOf,
+  type Entry,
+  type Sealed,
+  type Stored,
+  type Version,
+} from "#apply/history/entry.ts";
 import type { Origin } from "#apply/intents.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { actionOf } from "#config/overrides/override-action.ts";
 import { idOf } from "#definitions/definition.ts";
 import { type JsonRecord, text } from "#definitions/json.ts";
-import { DESCRIPTORS, kindNamed } from "#definitions/kinds/registry.ts";
-import type { Change } from "#definitions/plan.ts";
+import { MASK } from "#lib/http/redact-url.ts";
 import { failed, forbidden, invalid } from "#lib/request-error.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
+import type { RuleServices } from "#rules/prometheus/rule-settings.ts";
 import { authorizeChanges } from "#teams/access.ts";
-import { type ChangeServices, KIND_HISTORY, nameOf, sealer } from "./kinds.ts";
-import { addressesOf, fill, matchSecrets, quoted, secretsIn } from "./secrets.ts";
-import { differenceOf, findChange, maySave, tagOf } from "./views.ts";
+import { type ChangeServices, changeOf, KIND_HISTORY, nameOf, sealer } from "./kinds.ts";
+import { addressesOf, fill, hashOf, matchSecrets, secretFrom, secretsIn } from "./secrets.ts";
+import { authorOf, differenceOf, findChange, maySave, tagOf } from "./views.ts";
 
-type Uses = ChangeServices & EffectServices;
+type Uses = ChangeServices & EffectServices & RuleServices;
 
 export interface RestoreCall {
   readonly params: { readonly id: string };
@@ -25,22 +32,46 @@ export interface RestoreCall {
   readonly user: Principal;
 }
 
-/** Throws `RequestError`. `save` is absent while secrets are missing, or if nothing would change. */
-export async function planRestore({ body, params, user }: RestoreCall, services: Uses) {
-  const { changeLog, owners } = services.transactions.services;
-  const [entry, contents] = findChange(params.id, user, services);
-  const isUndo = body.undo === true || entry.verb === "delete";
+/** Throws `RequestError` unless the user may bring that side of the change back on this member. */
+async function restorable(
+  [entry, contents]: Stored,
+  isUndo: boolean,
+  user: Principal,
+  services: Uses,
+) {
+  const { member } = services.transactions.services.owners.identity;
   const wanted = contents[isUndo ? "before" : "after"];
   const subject = `${entry.kind} ${nameOf(entry)}`;
   if (wanted === undefined || KIND_HISTORY[entry.kind].content === undefined)
     throw invalid(`the history does not have this version of ${subject}`);
-  if ((entry.member ?? owners.identity.member) !== owners.identity.member)
+  if ((entry.member ?? member) !== member)
     throw invalid(`${subject} is local to the member ${entry.member}; restore it there`);
   const current = await KIND_HISTORY[entry.kind].read(entry.key, services);
-  const team = (current ?? wanted)?.team;
   if (![current, wanted].every((one) => !one || maySave(user, entry, one.team)))
     throw forbidden(`user ${user.name} may not change ${subject}`);
+  return { current, subject, wanted };
+}
 
+export async function mayRestore(
+  change: Stored,
+  user: Principal,
+  services: Uses,
+): Promise<boolean> {
+  const sides = change[0].verb === "delete" ? [true] : [true, false];
+  const results = await Promise.allSettled(
+    sides.map((isUndo) => restorable(change, isUndo, user, services)),
+  );
+  return results.some(({ status }) => status === "fulfilled");
+}
+
+/** Throws `RequestError`. `save` is absent while secrets are missing, or if nothing would change. */
+export async function planRestore({ body, params, user }: RestoreCall, services: Uses) {
+  const { changeLog } = services.transactions.services;
+  const found = findChange(params.id, user, services);
+  const [entry] = found;
+  const isUndo = body.undo === true || entry.verb === "delete";
+  const { current, subject, wanted } = await restorable(found, isUndo, user, services);
+  const team = (current ?? wanted)?.team;
   const later = changeLog
     .of(entry)
     .filter((one) => one.member === entry.member && one.seq > entry.seq);
@@ -49,7 +80,9 @@ export async function planRestore({ body, params, user }: RestoreCall, services:
   const filled =
     wanted && (await withSecrets(entry, { wanted, current, replacement }, body, services));
   const after = filled && { body: filled.body, isShared: true, ...(team && { team }) };
-  const { missing = [], kept = [] } = filled ?? {};
+  const { different = [], kept = [], prompts = [] } = filled ?? {};
+  const missing = prompts.map(({ name }) => name);
+  const saver = isUndo ? changeLog.of(entry).find(({ id }) => id === entry.previous) : entry;
   const isSame = checksumOf(after) === checksumOf(current);
   const change =
     isSame || missing.length > 0 ? undefined : await checked(entry, current, after, user, services);
@@ -67,9 +100,13 @@ export async function planRestore({ body, params, user }: RestoreCall, services:
       ...kept.map(
         (place) => `${place} keeps its current secret, which is not the one of that version`,
       ),
+      ...different.map(({ place, problem }) => `the entered ${place} ${problem}`),
       ...(change?.warnings ?? []),
     ],
     "missing-secrets": missing,
+    prompts,
+    ...(different.length > 0 && { "different-secrets": different.map(({ place }) => place) }),
+    ...(saver && { "saved-by": authorOf(saver) }),
   };
   return { entry, plan, tag, save: change?.save };
 }
@@ -81,11 +118,14 @@ interface Versions {
   readonly replacement: Sealed | null | undefined;
 }
 
+/** How many different values of a definition's secrets are compared in an hour. */
+const GUESSES_MAX = 10;
+
 async function withSecrets(
-  { kind }: Entry,
+  { key, kind }: Entry,
   { wanted, current, replacement }: Versions,
-  { secrets: entered = {} }: RestoreBody,
-  { transactions }: Uses,
+  { keep = [], secrets: entered = {} }: RestoreBody,
+  { clock, transactions }: Uses,
 ) {
   const template = transactions.services.templates.get(text(current?.body ?? {}, "template-id"));
   const masked = current && KIND_HISTORY[kind].content?.mask(current.body, template?.script ?? "");
@@ -94,10 +134,10 @@ async function withSecrets(
   const isOnlyDifference = Bun.deepEquals(masked?.[1], wanted.body);
   const isEntered = ({ place }: { readonly place: string }): boolean => Boolean(entered[place]);
   const texts = matches.map((one) => {
-    if (isEntered(one)) return quoted(entered[one.place] ?? "", one);
+    if (isEntered(one)) return secretFrom(entered[one.place] ?? "", one);
     // Keeping the current secret would not undo a change of that secret.
     const isToUndo = isOnlyDifference || replacement?.hashes.includes(one.hash) === false;
-    return one.isSame || !isToUndo ? one.text : undefined;
+    return one.isSame || !isToUndo || keep.includes(one.place) ? one.text : undefined;
   });
   const body = fill(wanted.body, texts);
   const moved =
@@ -114,8 +154,25 @@ async function withSecrets(
     );
   });
   const kept = matches.filter((one) => !one.isSame && !isEntered(one) && !missing.includes(one));
-  const [missingPlaces, keptPlaces] = [missing, kept].map((all) => all.map(({ place }) => place));
-  return { body, missing: missingPlaces, kept: keptPlaces };
+  const guesses = transactions.services.changeLog.guesses.getOrInsert(
+    idOf({ kind, key }),
+    new Map(),
+  );
+  for (const [guess, ms] of guesses) if (ms < clock.monoMs() - HOUR_MS) guesses.delete(guess);
+  const different = matches.flatMap(({ hash, place }, at) => {
+    if (!isEntered({ place })) return [];
+    const guess = hashOf({ text: texts[at] });
+    if (!guesses.has(guess) && guesses.size >= GUESSES_MAX)
+      return { place, problem: "was not checked, because there were too many attempts" };
+    guesses.getOrInsert(guess, clock.monoMs());
+    return guess === hash ? [] : { place, problem: "is not the secret of that version" };
+  });
+  const prompts = missing.map((one) => ({
+    name: one.place,
+    masked: one.frame.parts.join(MASK),
+    "can-keep": one.text !== undefined && texts[matches.indexOf(one)] === undefined,
+  }));
+  return { body, different, prompts, kept: kept.map(({ place }) => place) };
 }
 
 function isWrittenAs(value: string, yaml: string): boolean {
@@ -135,7 +192,8 @@ async function checked(
   services: Uses,
 ) {
   const { transactions } = services;
-  if (entry.kind === "override") {
+  const change = changeOf({ ...entry, before, after }, services.clock.now().ms);
+  if (change === undefined) {
     const save = async (origin: Origin): Promise<void> => {
       const { changeLog } = transactions.services;
       using _ = changeLog.expected.add({
@@ -148,23 +206,14 @@ async function checked(
     };
     return { effects: [], warnings: [], save };
   }
-  const [kind, team] = [kindNamed(entry.kind), (before ?? after)?.team];
-  const [old, next] = [before, after].map((one) => {
-    const definition = one && DESCRIPTORS[kind].actual(one.body, services.clock.now().ms);
-    return definition ? { ...definition, team } : undefined;
-  });
-  const changes: Change[] = [
-    { kind, key: entry.key, name: entry.name, path: "", before: old, after: next },
-  ];
-  await authorizeChanges(user, { team }, changes, services);
+  const [changes, { before: old, after: next }] = [[change], change];
+  await authorizeChanges(user, { team: (before ?? after)?.team }, changes, services);
   const steps = await checkedSteps(changes, transactions.services);
-  const { advisories, effects } = await effectsOf(
-    { changes, declared: next ? [next] : [], isEdit: true },
-    services,
-  );
+  const report = await effectsOf({ changes, declared: next ? [next] : [], isEdit: true }, services);
+  const { advisories, effects } = report;
   const undone = old && transactions.services.owners.undoWarning(old);
   const save = async (origin: Origin): Promise<void> =>
-    void (await transactions.commit(steps, origin));
+    void (await transactions.commit(steps, { ...origin, effects: storedEffects(report) }));
   return { effects, warnings: [...advisories, ...(undone ? [undone] : [])], save };
 }
 
@@ -207,6 +256,10 @@ export function restore(
       if (missing !== "")
         throw invalid(
           `nothing was restored, because the history stores no secrets; enter ${missing} again`,
+        );
+      if (plan["different-secrets"] && !call.body["new-secrets"])
+        throw invalid(
+          `nothing was restored, because ${plan["different-secrets"].join(", ")} may not be the secret of that version; correct it, or confirm it with new-secrets`,
         );
       await save?.({ ...origin, restores: entry.id });
       return plan;

@@ -9,6 +9,7 @@ import { type Sealed, shortHash } from "#apply/history/entry.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import { MASK } from "#lib/http/redact-url.ts";
 import { mapStrings } from "#lib/map-strings.ts";
+import { invalid } from "#lib/request-error.ts";
 
 /** A body, and the same with masks. */
 export type Masked = readonly [plain: JsonRecord, masked: JsonRecord];
@@ -16,11 +17,15 @@ export type Masked = readonly [plain: JsonRecord, masked: JsonRecord];
 /** A masked string of a script is followed by the line breaks that it had. */
 const HOLE = new RegExp(`'${MASK}'\\n*|"${MASK}"|${MASK}`, "g");
 
+const [FRAME_END, FRAME_MAX] = [/[\s"']/, 2048];
+
 interface Hole {
   /** Names the secret for users, and finds it in another version. */
   readonly place: string;
   readonly path: readonly string[];
   readonly mask: string;
+  /** The URL or word around the mask, split at its masks, and which of those this one is. */
+  readonly frame: { readonly parts: readonly string[]; readonly at: number };
 }
 
 export interface Secret extends Hole {
@@ -57,11 +62,32 @@ function holesIn(masked: JsonRecord): readonly Hole[] {
         place: counts.get(name) === 1 ? name : `${name}.${counts.get(name)}`,
         path,
         mask,
+        frame: frameOf(text, index, mask),
       });
     }
     return text;
   });
   return holes;
+}
+
+function frameOf(text: string, index: number, mask: string): Hole["frame"] {
+  if (mask !== MASK) return { parts: ["", ""], at: 0 };
+  const before =
+    text
+      .slice(Math.max(0, index - FRAME_MAX), index)
+      .split(FRAME_END)
+      .at(-1) ?? "";
+  const [after = ""] = text.slice(index, index + FRAME_MAX).split(FRAME_END, 1);
+  return { parts: (before + after).split(MASK), at: before.split(MASK).length - 1 };
+}
+
+/** Accepts the whole value or the masked part. Throws `invalid` for a URL that differs elsewhere. */
+export function secretFrom(entered: string, hole: Hole): string {
+  const { at, parts } = hole.frame;
+  const found = align(entered.trim(), parts)[at];
+  if (found === undefined && entered.includes("://") && parts[0]?.includes("://"))
+    throw invalid(`${hole.place} must have the form ${parts.join(MASK)}`);
+  return quoted(parts.join("") === "" ? entered : (found ?? entered), hole);
 }
 
 export function secretsIn([plain, masked]: Masked): readonly Secret[] {
@@ -88,8 +114,8 @@ function align(text: string, [first = "", ...parts]: readonly string[]): readonl
 
 const unquoted = (text: string): string => text.replace(/^["']{1,3}|["']{1,3}$/g, "");
 
-/** So short that it tells secrets apart, but cannot confirm a guess. Text that is no secret has `-`. */
-function hashOf({ text }: Secret): string {
+/** So short that it tells secrets apart, but proves no guess. Text that is no secret has `-`. */
+export function hashOf({ text }: Pick<Secret, "text">): string {
   return text === undefined ? "" : unquoted(text) === MASK ? "-" : shortHash(unquoted(text), 6);
 }
 
@@ -121,7 +147,7 @@ export function matchSecrets(wanted: Sealed, current: readonly Secret[]) {
 }
 
 /** Writes a secret that a user has entered as its mask is written. */
-export function quoted(secret: string, { mask }: Hole): string {
+function quoted(secret: string, { mask }: Hole): string {
   if (mask.startsWith('"')) return JSON.stringify(secret);
   return mask.startsWith("'") ? `'${secret.replaceAll("'", "\\'")}'` : secret;
 }

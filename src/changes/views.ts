@@ -16,6 +16,7 @@ import { text } from "#definitions/json.ts";
 import { TEAM_FILE } from "#definitions/team-file.ts";
 import { notFound } from "#lib/request-error.ts";
 import { formatTime } from "#lib/time.ts";
+import { contextOf, type RuleServices } from "#rules/prometheus/rule-settings.ts";
 import { mayEdit } from "#teams/access.ts";
 import { redactBody } from "#teams/redacted-plan.ts";
 import { type ChangeServices, KIND_HISTORY, mayList, nameOf } from "./kinds.ts";
@@ -67,6 +68,8 @@ export async function entriesJson(
       via: entry.via ?? "apply",
       batch: entry.batch,
       ...(entry.comment && { comment: entry.comment }),
+      ...(entry.parts && { parts: entry.parts }),
+      ...(entry.effects?.length && { effects: entry.effects }),
       ...(entry.restores && { restores: entry.restores }),
       ...(member && { member }),
       ...(lost.get(lineage)?.has(id) && { lost: true }),
@@ -104,16 +107,19 @@ export function differenceOf(
   user: Principal,
   target: Target,
   { before, after }: Contents,
-  services: ChangeServices,
+  services: ChangeServices & RuleServices,
 ): Omit<ChangeDetails, "change" | "restorable"> {
   const { content } = KIND_HISTORY[target.kind];
   if (content === undefined) return { files: [], withheld: "not-stored" };
   const filesOf = (side: Sealed | null | undefined) => {
     if (!side) return {};
     const body = maySave(user, target, side.team) ? side.body : forReaders(target, side, services);
-    return (
-      body && { ...content.files(body), ...(side.team && { [TEAM_FILE]: `team: ${side.team}\n` }) }
-    );
+    if (body === undefined) return undefined;
+    const files = content.files(body);
+    return {
+      ...(target.kind === "task" ? withRuleFile(files, body, services) : files),
+      ...(side.team && { [TEAM_FILE]: `team: ${side.team}\n` }),
+    };
   };
   const [old, now]: (Readonly<Record<string, string>> | undefined)[] = [before, after].map(filesOf);
   if (old === undefined || now === undefined) return { files: [], withheld: "forbidden" };
@@ -125,6 +131,21 @@ export function differenceOf(
     ...(secrets.length > 0 && { "changed-secrets": secrets }),
     ...((before === undefined || after === undefined) && { withheld: "erased" }),
   };
+}
+
+/** Users edit a Prometheus rule in its file, and never see the script that is generated from it. */
+function withRuleFile(
+  files: Readonly<Record<string, string>>,
+  body: Sealed["body"],
+  services: RuleServices,
+): Readonly<Record<string, string>> {
+  const [id, script] = [text(body, "id"), text(body, "script")];
+  if (!script.includes(".group(")) return files;
+  const rules: typeof import("#rules/prometheus/saved-rule-file.ts") = require("#rules/prometheus/saved-rule-file.ts");
+  const rule = rules.ruleTextOf({ id, script }, contextOf(services));
+  if (rule === undefined) return files;
+  const others = Object.entries(files).filter(([path]) => !path.endsWith(".tick"));
+  return { ...Object.fromEntries(others), [`rules/${id.split(".")[0]}.yml`]: rule };
 }
 
 /** Readers never see the text of the routes. Without its template, a task's vars cannot be redacted. */

@@ -10,6 +10,10 @@ export interface Snooze {
   readonly ms?: number;
 }
 
+export function snoozeLabel({ label, ms }: Snooze, zone: string | undefined): string {
+  return ms === undefined && zone !== undefined ? `${label} (${zone})` : label;
+}
+
 export const SNOOZES: readonly Snooze[] = [
   { id: "1h", label: "Snooze for 1 h", ms: HOUR_MS },
   { id: "4h", label: "Snooze for 4 h", ms: 4 * HOUR_MS },

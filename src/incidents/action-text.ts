@@ -23,6 +23,7 @@ export class Narrator {
   readonly #people: People;
   readonly #named: (handler: string) => Named;
   #assignee: string | undefined;
+  #isSnoozed = false;
   /** The alert has fired again, and nobody has reassigned it since. */
   #hasReturned = false;
   /** Each handler's last page since the last acknowledgement. */
@@ -43,6 +44,10 @@ export class Narrator {
     this.#remember(details);
     const actor = this.#actorOf(details) || "Someone";
     const length = untilMs === undefined ? "" : ` for ${lengthText(untilMs - atMs)}`;
+    if (verb === "acknowledged" && cause !== "kept") this.#isSnoozed = details.isSnooze === true;
+    const [noun, did] = this.#isSnoozed
+      ? ["snooze", "snoozed it"]
+      : ["acknowledgement", "acknowledged"];
     switch (verb) {
       case "paged":
         return [{ kind: "notified", text: this.#page(entry) }];
@@ -55,7 +60,7 @@ export class Narrator {
         this.#assign(actor);
         if (cause === "kept") {
           this.#hasReturned = true;
-          return [{ kind: "acknowledged", text: `The acknowledgement by ${actor} still applies` }];
+          return [{ kind: "acknowledged", text: `The ${noun} by ${actor} still applies` }];
         }
         if (cause === "cancelled")
           return [
@@ -64,7 +69,7 @@ export class Narrator {
           ];
         const words: Words =
           previous === undefined || previous === actor
-            ? { kind: "acknowledged", text: `${actor} acknowledged${length}` }
+            ? { kind: "acknowledged", text: `${actor} ${did}${length}` }
             : { kind: "handover", text: `${actor} took over from ${previous}${length}` };
         return [words, ...this.#note(details)];
       }
@@ -79,9 +84,7 @@ export class Narrator {
         return [{ kind: "handover", text: `${actor} unacknowledged` }];
       case "lapsed":
         this.#assign(undefined);
-        return [
-          { kind: "handover", text: `The acknowledgement by ${actor} ${LAPSES[cause] ?? "ended"}` },
-        ];
+        return [{ kind: "handover", text: `The ${noun} by ${actor} ${LAPSES[cause] ?? "ended"}` }];
       case "noted":
         return this.#note(details);
       case "silenced": {
@@ -130,6 +133,7 @@ export class Narrator {
     const { cause, handler = "", loop, rota, step } = details;
     if (cause === "reassigned" && this.#hasReturned) return "it fired again";
     if (cause === "reassigned") return this.#isManualPage ? "manual page" : "reassigned";
+    if (cause === "substitute") return "the person who was asked could not be reached";
     if (step === undefined) return "";
     const last = this.#pages.get(handler);
     if (last?.details.step === step && last.details.loop === loop)

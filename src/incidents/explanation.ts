@@ -5,9 +5,15 @@
  * This implements the rule "Tell the truth" of `docs/paging.md`.
  */
 
+import { outcomeOf } from "#alert/history/entry.ts";
+import { isAttempt, undeliveredIn } from "#alert/history/firing-record.ts";
+import type { AlertFiring } from "#alert/history/firings.ts";
+import { OK } from "#alert/level.ts";
+import { decodeReason } from "#alert/traces/trace-reasons.ts";
 import { hasFailed } from "#api/notification-text.ts";
-import type { AlertNotifications, NotificationState, RecipientStatus } from "#api/notifications.ts";
+import type { AlertNotifications, RecipientStatus } from "#api/notifications.ts";
 import { formatList } from "#lib/formats/readable.ts";
+import type { Named } from "./names.ts";
 
 export interface ExplainedAlert {
   /** Absent if the alert has never fired. */
@@ -66,9 +72,38 @@ export function explanationOf({
   return notified === undefined ? missed : `${notified}, but ${missed}`;
 }
 
-function isObstacle({ state }: RecipientStatus): boolean {
-  return ["resolved-unsent", "failed", "retrying", "silenced", "inhibited", "muted"].includes(
-    state,
+/** Explains a resolved incident from its record. Returns `undefined` if that shows no obstacle. */
+export function recordedExplanation(
+  firings: readonly AlertFiring[],
+  named: (handler: string) => Named,
+): string | undefined {
+  const first = new Map<string, Pick<RecipientStatus, "cause" | "sent" | "state">>();
+  for (const { events, record } of firings) {
+    const undelivered = undeliveredIn(record);
+    for (const end of events.flatMap(({ ends, level }) => (level === OK ? [] : ends))) {
+      const outcome = outcomeOf(end);
+      if (outcome !== "silenced" && outcome !== "inhibited") continue;
+      const cause = decodeReason(end.reason).code === "off-hours" ? "muted" : outcome;
+      first.getOrInsert(end.handler, { state: "resolved-unsent", cause });
+    }
+    for (const page of record.filter(isAttempt)) {
+      const { handler = "", text: cause = "not delivered" } = page.details;
+      if (undelivered.has(page)) first.getOrInsert(handler, { state: "failed", cause });
+      else first.set(handler, { state: "sent", sent: new Date(page.atMs).toISOString() });
+    }
+  }
+  const recipients = [...first]
+    .filter(([handler]) => handler !== "")
+    .map(([handler, status]) => ({ ...named(handler), ...status, handler, topic: "" }));
+  if (recipients.every(({ sent }) => sent)) return undefined;
+  const notifications = { state: "sent", resolved: true, recipients } as const;
+  return explanationOf({ notifications, pendingLevel: undefined, missedRoute: undefined });
+}
+
+function isObstacle({ missed, state }: RecipientStatus): boolean {
+  return (
+    missed !== undefined ||
+    ["resolved-unsent", "failed", "retrying", "silenced", "inhibited", "muted"].includes(state)
   );
 }
 
@@ -101,17 +136,13 @@ function rankOf(one: RecipientStatus): number {
   if (state === "nobody-on-call") return 0;
   if (state === "not-matched") return person ? 2 : 7;
   if (state === "scheduled") return 5;
-  if (state === "acknowledged") return 3;
+  if (state === "acknowledged" && one.missed === undefined) return 3;
   if (state === "discarded") return 7;
   return person ? 1 : 6;
 }
 
 function reasonOf(
-  {
-    cause,
-    person,
-    state,
-  }: { readonly state: NotificationState; readonly cause?: string; readonly person?: string },
+  { cause, missed, person, state }: Pick<RecipientStatus, "cause" | "missed" | "person" | "state">,
   { assignee }: AlertNotifications,
 ): string {
   const detail = cause ? ` (${cause})` : "";
@@ -121,7 +152,8 @@ function reasonOf(
     case "retrying":
       return `the request failed and is being retried${detail}`;
     case "acknowledged":
-      return `${assignee?.name ?? "someone"} has acknowledged the alert`;
+      if (missed) return `the alert was ${missed} when the page was due`;
+      return `${assignee?.name ?? "someone"} has ${assignee?.snoozed ? "snoozed" : "acknowledged"} the alert`;
     case "silenced":
     case "inhibited":
     case "muted":

@@ -146,7 +146,7 @@ function withoutCopies(byTopic: ByTopic): readonly { topic: string; status: Hand
 }
 
 function recipientOf(topic: string, status: HandlerStatus, words: Words): RecipientStatus {
-  const { cause, handler, method = "", nextMs, recoveredMs, sentMs, state } = status;
+  const { cause, handler, method = "", missed, nextMs, recoveredMs, sentMs, state } = status;
   const { name, person } = words.named(handler);
   return {
     name,
@@ -154,6 +154,7 @@ function recipientOf(topic: string, status: HandlerStatus, words: Words): Recipi
     method: method === name ? "" : method,
     state,
     ...(cause && { cause }),
+    ...(missed && { missed }),
     ...(sentMs !== undefined && { sent: words.time(sentMs) }),
     ...(recoveredMs !== undefined && { recovered: words.time(recoveredMs) }),
     ...(nextMs !== undefined && { next: words.time(nextMs) }),

@@ -10,6 +10,7 @@ import { levelName, OK } from "#alert/level.ts";
 import { alertTitle } from "#alert/message/alert-title.ts";
 import { alertView, descriptionAmong } from "#alert/message/alert-view.ts";
 import { sharedLabels } from "#alert/message/headline.ts";
+import { decodeReason } from "#alert/traces/trace-reasons.ts";
 import type { AlertTimeline, Incident } from "#api/incidents.ts";
 import { MARKDOWN } from "#handlers/text/markup.ts";
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";
@@ -18,8 +19,10 @@ import { TimeSlice } from "#lib/yield.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
 import { formatResponse, nameOf } from "#oncall/report/format.ts";
 import type { People } from "#oncall/report/night-hours.ts";
+import { recordedExplanation } from "./explanation.ts";
 import type { AlertFeature } from "./feature.ts";
 import { INCIDENT_ALERTS_MAX } from "./limits.ts";
+import { handlerNamer } from "./names.ts";
 import { longTimelineOf, timelineOf, titleOf } from "./timeline.ts";
 
 const timeText = (ms: number): string => new Date(ms).toISOString();
@@ -50,7 +53,11 @@ export async function presentIncident(
       : undefined;
   const view = alertView(topic, state ?? worst);
   const lastMs = firings.reduce((ms, one) => Math.max(ms, one.overMs ?? ms), firings[0].beganMs);
+  const explanation =
+    overMs === undefined ? undefined : recordedExplanation(firings, handlerNamer(people.values()));
   const incident: Omit<Incident, "markdown"> = {
+    ...(explanation && { explanation }),
+    silences: silencesOf(firings),
     key: group.key,
     title: titleOf(firings[0], views, group.labels),
     level: levelName(worst.level),
@@ -80,6 +87,13 @@ export async function presentIncident(
     timeline: await longTimelineOf(firings, noteFinder(marks.list()), people, slice),
   };
   return { ...incident, markdown: markdownOf(incident) };
+}
+
+/** The silences that have kept a notification back. */
+function silencesOf(firings: readonly AlertFiring[]): readonly string[] {
+  const ends = firings.flatMap(({ events }) => events.flatMap((event) => event.ends));
+  const reasons = [...new Set(ends.map(({ reason }) => reason))].map(decodeReason);
+  return reasons.flatMap(({ code, detail }) => (code === "silenced" && detail) || []);
 }
 
 function summaryOf({ id, topic, worst }: AlertFiring): string {
@@ -148,11 +162,11 @@ function responseOf(
   );
   const ends = firings.flatMap((one, i) => lastAckChange(one, records[i] ?? []) ?? []);
   const hasEnded = assignee !== undefined && ends.every(({ verb }) => verb !== "acknowledged");
-  return (
-    text.charAt(0).toUpperCase() +
-    text.slice(1) +
-    (hasEnded ? ", but that acknowledgement ended" : "")
-  );
+  const acks = records.flat().filter(({ verb }) => verb === "acknowledged");
+  const isSnooze = acks.length > 0 && acks.every(({ details }) => details.isSnooze);
+  const shown = isSnooze ? text.replace("acknowledged by", "snoozed by") : text;
+  const end = hasEnded ? `, but that ${isSnooze ? "snooze" : "acknowledgement"} ended` : "";
+  return shown.charAt(0).toUpperCase() + shown.slice(1) + end;
 }
 
 /** An acknowledgement that expires after the recovery has lasted for the whole firing. */

@@ -59,7 +59,8 @@ export async function selectAlerts<T extends Candidate>(
     const isOwn = alert.ack?.who === who && person !== undefined;
     return (
       isOpenToAnswer(alert.ack, { person }) ||
-      (isOwn && until !== undefined && alert.ack?.until?.ms !== until.ms)
+      // A person's own response is replaced by a snooze with another end, and a snooze by any other.
+      (isOwn && (until ? alert.ack?.until?.ms !== until.ms : alert.ack?.isSnooze === true))
     );
   };
   const seen = alerts.filter(isSeen);

@@ -20,7 +20,7 @@ import {
 } from "./server.ts";
 
 export async function readinessOf(
-  { members, notes = [], open = [], problems }: DoctorReport,
+  { members, notes = [], open = [], problems, production = [] }: DoctorReport,
   tokens: VisibleTokens,
   deps: ReadinessDeps,
 ): Promise<Readiness> {
@@ -44,6 +44,7 @@ export async function readinessOf(
     ...found.filter(isOfRota).map(findingOf),
     ...people.findings,
     ...found.filter((one) => !isOfRota(one)).map(findingOf),
+    ...production.filter(({ check }) => check === "health-alerts").map(findingOf),
     ...heartbeatFindings(members, firing, deps),
     ...serverFindings(members, nowMs),
     ...open.map(openFinding),

@@ -121,9 +121,9 @@ export function sampleSources(
     constants.set(id, tags);
     sources.set(id, isMinor ? [] : [posted({ ...tags, severity: "critical" }, {}, isUnknown)]);
   }
-  const jobs = new Set(deps.checkIns.list().map(({ job }) => job));
-  const isOfJob = ({ alertname, job = "" }: Labels): boolean =>
-    jobs.has(job) && JOB_ALERTS.some((one) => one === alertname);
+  // The alerts of a check-in outlive it in the history.
+  const isOfJob = ({ alertname, job, source }: Labels): boolean =>
+    job !== undefined && source === undefined && JOB_ALERTS.some((one) => one === alertname);
   const alerts = (seen.alerts.get("") ?? []).filter(
     ({ name, tags, topic }) => topic === RULES_TOPIC && name !== "" && !isOfJob(tags),
   );

@@ -28,6 +28,7 @@ export function acknowledgedAction(ack: Acknowledgement, before?: Acknowledgemen
     who,
     ...(comment !== before?.comment && textOf(comment)),
     ...(until && { untilMs: Math.floor(until.ms) }),
+    ...(ack.isSnooze && { isSnooze: ack.isSnooze }),
     ...(isCancelling && { cause: "cancelled" }),
     ...(isNaming && { cause: "named" }),
   };

@@ -82,6 +82,12 @@ export function contactOf(
   return who === undefined ? undefined : { who, way: Number(method) - 1 };
 }
 
+/** True if the handler pages somebody in place of the person whom an alert was reassigned to. */
+export function isSubstitute(handler: string, asked: string): boolean {
+  const [own, target] = [contactOf(handler), contactOf(asked)];
+  return own !== undefined && target !== undefined && own.who !== target.who;
+}
+
 /** Returns the distinct names, with each person listed once. */
 export function receiverNames(handlers: readonly string[]): readonly string[] {
   return [...new Set(handlers.map((one) => OF_PERSON.exec(one)?.[2] ?? handlerName(one)))];

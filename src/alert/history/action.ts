@@ -42,9 +42,9 @@ const ActionDetails = Type.Object({
   /** How often the escalation had started over. Absent in its first pass. */
   loop: Type.Optional(Integer),
   /**
-   * `reassigned`, `fallback` or `next` (in a rota's line) for a page. `named`, `kept` or `cancelled`
-   * (a reassignment) for an acknowledgement, and `worse`, `expired` or `unavailable` for a lapsed
-   * one. `changed` for a silence that has got a new end.
+   * `reassigned`, `substitute` (for the target of a reassignment), `fallback` or `next` (in a rota's
+   * line) for a page. `named`, `kept` or `cancelled` (a reassignment) for an acknowledgement, and
+   * `worse`, `expired` or `unavailable` for a lapsed one. `changed` for a silence with a new end.
    */
   cause: Type.Optional(Text),
   /** A note, a comment, or the receiver's error. */
@@ -53,6 +53,8 @@ const ActionDetails = Type.Object({
   author: Type.Optional(Text),
   /** When an acknowledgement or a silence was planned to end. */
   untilMs: Type.Optional(Integer),
+  /** The person has chosen when the acknowledgement ends. */
+  isSnooze: Marker,
   /** The text was written through a link, without a login. */
   viaLink: Marker,
   /** The service had accepted the handler's last page, and then reported that it did not arrive. */

@@ -10,6 +10,7 @@ import type { AlertFeature } from "#incidents/feature.ts";
 import { findAlerts } from "#incidents/list/find-alerts.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import { MASKED } from "#lib/secrets/redact.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import { readCurrent, selectionOf } from "../current.ts";
@@ -31,7 +32,22 @@ export interface Effects {
   readonly notified: readonly NotifiedChange[];
 }
 
-/** Call it before the plan is applied. Never rejects. */
+const STORED = { effects: 10, length: 300 };
+
+/** What the history of changes keeps. Every reader sees it. */
+export function storedEffects({ advisories, effects, notified }: Effects): string[] {
+  const names = (all: readonly string[]): string => all.join(", ") || "nobody";
+  const moves = notified
+    .filter((one) => !Bun.deepEquals(one.before, one.after))
+    .map(
+      ({ after, before, level, rule }) =>
+        `${level} alerts of ${rule} notify ${names(after)} instead of ${names(before)}`,
+    );
+  const all = [...advisories, ...effects, ...moves].slice(0, STORED.effects);
+  return all.map((text) => MASKED.text(text).slice(0, STORED.length));
+}
+
+/** Never rejects. */
 export async function effectsOf(
   plan: Planned,
   services: EffectServices,

@@ -59,14 +59,17 @@ export async function compare(
   changes: readonly Change[],
   services: DefinitionServices,
 ): Promise<Comparison> {
-  const current = await readCurrent(services, (kind) =>
+  const saved = await readCurrent(services, (kind) =>
     affectsPaging({ kind }) ? "all" : new Set(),
   );
   const changed = new Set(changes.map(idOf));
-  const planned = [
-    ...current.filter((one) => !changed.has(idOf(one))),
-    ...changes.flatMap(({ after }) => after ?? []),
+  const others = saved.filter((one) => !changed.has(idOf(one)));
+  // The changes may be saved already.
+  const current = [
+    ...others,
+    ...changes.filter(affectsPaging).flatMap(({ before }) => before ?? []),
   ];
+  const planned = [...others, ...changes.flatMap(({ after }) => after ?? [])];
   const [before, after] = [new Paging(current, services), new Paging(planned, services)];
   const tasks = [...current, ...planned].filter(({ kind }) => kind === "task");
   const changedRules = new Set<string>();

@@ -18,6 +18,7 @@ import { TimeSlice } from "#lib/yield.ts";
 import type { Store, UnreadableRow } from "#storage/store.ts";
 import type { Origin } from "../intents.ts";
 import { CHANGE_PACKS_MAX, CHANGES_KEPT_MS, CHANGES_LENGTH_MAX } from "../limits.ts";
+import { editedRoutes } from "./edited-routes.ts";
 import {
   type Contents,
   changePacks,
@@ -67,6 +68,8 @@ export class ChangeLog {
   /** By `idOf`. Keeps other writes out between the check of a precondition and its write. */
   readonly lock = new KeyedLock();
   readonly expected: ExpectedChanges;
+  /** By `idOf`, when each hash was first compared with the stored secrets, in monotonic ms. */
+  readonly guesses = new Map<string, Map<string, number>>();
   readonly #deps: ChangeLogDeps;
   readonly #decoded = new WeakMap<Pack, readonly Entry[]>();
   /** Without a limit, because the changes that wait to be recorded are already saved. */
@@ -204,6 +207,7 @@ export class ChangeLog {
           from,
           to,
           facts,
+          parts: editedRoutes(edit),
         },
         { before: before && seal(kind, before, edits), after: after && seal(kind, after, edits) },
       ]);

@@ -39,6 +39,8 @@ export interface Entry extends Target, Origin {
   /** The `checksumOf` the versions. */
   readonly from: string;
   readonly to: string;
+  /** See `edited-routes.ts`. */
+  readonly parts?: readonly string[] | undefined;
   /** See `undone-edits.ts`. */
   readonly facts?: Readonly<Record<"added" | "removed", readonly string[]>> | undefined;
 }

@@ -17,10 +17,11 @@ import { printMessage, printWarning } from "../output/messages.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 
+const KINDS = CHANGE_KINDS.map((kind) => KIND_NAMES[kind]).join(", ");
 const LIST_ARGS = {
   ...PERIOD_ARGS,
-  kind: string("KIND", `One of ${CHANGE_KINDS.join(", ")}.`),
-  id: string("ID", "The ID of a definition, or a glob pattern. A handler is TOPIC/ID."),
+  kind: string("KIND", `One of ${KINDS}.`),
+  id: string("ID", "Part of the ID of a definition, or a glob pattern. A handler is TOPIC/ID."),
   author: string("NAME", "Only the changes of this user."),
   limit: string("N", "Maximum number of changes. Default: 100."),
 };
@@ -28,7 +29,8 @@ const CHANGE = { change: positional("CHANGE") };
 const RESTORE_ARGS = {
   ...CHANGE,
   "secret-file": repeatable("NAME=FILE", "Reads a secret that the restore asks for from a file."),
-  yes: boolean("Do not ask for confirmation."),
+  keep: repeatable("NAME", "Keeps the current value of a secret that the restore asks for."),
+  yes: boolean("Do not ask for confirmation, not even for a secret that differs from the old one."),
 };
 const ERASE_ARGS = { ...CHANGE, before: boolean("Erase the version before the change instead.") };
 
@@ -38,7 +40,7 @@ export const changes: Command = command({
   description: `Every change to a definition, setting, user or token is kept for a year, without secrets. CHANGE is an ID from the list.
 
 undo and restore show the difference and its effects first. On a terminal, they ask for confirmation.`,
-  examples: ["kapacitor changes -since 24h -kind task", "kapacitor changes undo 3f9a1c07b2de"],
+  examples: ["kapacitor changes -since 24h -kind rule", "kapacitor changes undo 3f9a1c07b2de"],
   json: 'list: {"changes": [{"id", "time", "kind", "name", "verb", "author", "via", "batch", "comment", "lost"}], "more"}; show: {"change", "files"}',
   changes: true,
   default: "list",
@@ -73,7 +75,7 @@ async function list(args: Parsed<typeof LIST_ARGS>, context: CommandContext): Pr
   if (args.rest.length > 0) throw new UsageError(`unexpected argument ${args.rest[0]}; use -id`);
   const kind = CHANGE_KINDS.find((one) => one === args.kind || KIND_NAMES[one] === args.kind);
   if (args.kind !== undefined && kind === undefined)
-    throw new UsageError(`-kind must be one of ${CHANGE_KINDS.join(", ")}`);
+    throw new UsageError(`-kind must be one of ${KINDS}`);
   if (!/^\d+$/.test(args.limit ?? "0")) throw new UsageError("-limit must be a number");
   const [since, until] = [args.since, args.until].map(
     (one) => one && readPastTime(one, environment),
@@ -129,6 +131,7 @@ async function show(args: Parsed, context: CommandContext): Promise<void> {
   await reportDifference(context, details, [
     head,
     ...(change.comment ? [`Comment: ${change.comment}`] : []),
+    ...(change.effects ?? []).map((text) => `Effect: ${text}`),
   ]);
 }
 
@@ -144,17 +147,26 @@ async function restore(
       throw new UsageError("-secret-file must be NAME=FILE");
     return [name, environment.readFile(path).trim()] as const;
   });
-  const request = { params: paramsOf(args), body: { undo, secrets: Object.fromEntries(secrets) } };
+  const body = { undo, secrets: Object.fromEntries(secrets), keep: args.keep ?? [] };
+  const request = { params: paramsOf(args), body };
   const plan = await api.call("POST /changes/:id/preview", request);
   await reportDifference(context, plan, plan.changes ? [] : ["no differences"]);
   for (const text of plan.effects) await printMessage(environment, "info", text, "effect: ");
   for (const text of plan.warnings) await printWarning(environment, text);
   const flags = plan["missing-secrets"].map((name) => `-secret-file ${name}=FILE`).join(" ");
+  for (const { masked, name } of plan.prompts)
+    await printMessage(environment, "info", `the whole value of ${name} is ${masked}`, "note: ");
   if (flags !== "")
     throw new Error(`nothing was restored, because the history stores no secrets; add ${flags}`);
   if (!plan.changes || dryRun !== undefined) return;
-  if (!args.yes && (await environment.confirm?.("Restore this version?")) === false)
-    throw new Error("cancelled, nothing was changed");
-  await api.call("POST /changes/:id/restore", { ...request, headers: { "If-Match": plan.etag } });
+  const isConfirmed = args.yes || (await environment.confirm?.("Restore this version?"));
+  if (isConfirmed === false) throw new Error("cancelled, nothing was changed");
+  if (plan["different-secrets"] && !isConfirmed)
+    throw new Error("nothing was restored; if that secret is new, add -yes");
+  await api.call("POST /changes/:id/restore", {
+    ...request,
+    body: { ...body, "new-secrets": isConfirmed === true },
+    headers: { "If-Match": plan.etag },
+  });
   if (output !== "json") environment.out("restored\n");
 }

@@ -68,7 +68,8 @@ function summary(found: DoctorReport, problemCount: number, notes: number): stri
   const answered = members.filter((member) => member.answered === true).length;
   const checks = found.checks.length;
   const seen = `${count(members.length, "member")}, ${answered} responded, ${count(checks, "check")}`;
-  const verdict = problemCount === 0 ? "no problems" : count(problemCount, "problem");
+  const unheard = found.production?.find(({ check }) => check === "health-alerts")?.problem;
+  const verdict = problemCount === 0 ? (unheard ?? "no problems") : count(problemCount, "problem");
   const findings = found.readiness?.findings.length ?? 0;
   if (findings > 0) return `${seen}: ${count(findings, "finding")}`;
   const open = found.open?.length ?? 0;

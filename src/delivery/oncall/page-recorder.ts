@@ -8,7 +8,7 @@
 import type { OnCallPosition } from "#alert/escalation/escalation-policy.ts";
 import type { SingleEvent } from "#alert/events/event.ts";
 import { isLater } from "#alert/events/incident.ts";
-import { methodName } from "#alert/handlers/receiver-name.ts";
+import { isSubstitute, methodName } from "#alert/handlers/receiver-name.ts";
 import { type ActionDetails, FAILED_SUFFIX } from "#alert/history/action.ts";
 import { outcomeOf } from "#alert/history/entry.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
@@ -92,18 +92,20 @@ export class PageRecorder {
     if (handler === undefined) return undefined;
     const position = handler.escalation?.onCall;
     const person = handler.log.isFormer ? handler.log.definition?.person : undefined;
-    const asked = acks.of(topic, id)?.asked;
+    const { asked, who } = acks.of(topic, id) ?? {};
     if (position === undefined && person === undefined && asked?.handler !== handlerId)
       return undefined;
     const { kind, spec } = handler.identity;
     const { rota, ...place } = position ? this.#placeOf({ id, topic }, handlerId, position) : {};
     const method = methodName({ kind, options: spec?.options ?? undefined });
     if (person !== undefined) return { handler: handlerId, person, kind, method };
+    // The assignee is paged because the alert has returned.
+    const isThird = asked && position?.person !== who && isSubstitute(handlerId, asked.handler);
     return {
       handler: handlerId,
       ...(position?.person !== undefined && { kind, method }),
       ...(rota !== undefined && { rota }),
-      ...(asked ? { cause: "reassigned" } : place),
+      ...(asked ? { cause: isThird ? "substitute" : "reassigned" } : place),
     };
   }
 

@@ -12,7 +12,7 @@ import {
   wasSent,
 } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
-import { SNOOZES } from "#domain/snooze.ts";
+import { SNOOZES, snoozeLabel } from "#domain/snooze.ts";
 import { ACK_SILENCE_MS, LINK_NOTE_LENGTH_MAX } from "#incidents/limits.ts";
 import {
   type FiringAlert,
@@ -59,6 +59,8 @@ export interface ControlsContext {
   readonly claim: AckClaim;
   readonly now: Time;
   readonly names: Names;
+  /** The time zone of the link's person. Without one, a snooze uses that of the browser. */
+  readonly zone?: string | undefined;
   /** For the firing alerts of the view. */
   readonly answers: readonly AlertNotifications[];
   /** See `ActionView`. */
@@ -155,7 +157,8 @@ function mainControl(
     const status = isSnoozed
       ? `Snoozed${all.length === 1 ? "" : ` ${some}`}`
       : `You acknowledged ${all.length === 1 ? "this" : some}`;
-    return statusBlock("acked", status + when, stopped);
+    const replace = isSnoozed ? button(take, "Acknowledge instead") : "";
+    return statusBlock("acked", status + when, stopped) + replace;
   }
   const assignees = [...new Set(acks.map((ack) => nameOf(ack, names)))].join(", ");
   return (
@@ -240,7 +243,9 @@ function secondaryActions(view: OpenView, covered: OpenView, context: ControlsCo
 
 function snoozeControl({ all }: OpenView, context: ControlsContext): Control {
   const { length } = snoozable(all, context.claim, context);
-  const choices = SNOOZES.map(({ id, label }) => button(`snooze ${id}`, label));
+  const choices = SNOOZES.map((one) =>
+    button(`snooze ${one.id}`, text(snoozeLabel(one, context.zone))),
+  );
   return menu(
     "snooze",
     length > 1 ? `Snooze ${length} alerts…` : "Snooze…",

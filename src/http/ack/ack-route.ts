@@ -146,6 +146,7 @@ async function respondToClaim(
     targetsOf: (alerts: readonly FiringAlert[]) => reassignTargets(alerts, claim, services),
     outage: view.kind === "open" ? await outageOf(view.all, services) : undefined,
     canNote: services.actions.isEnabled,
+    zone: services.oncall.people().find(({ id }) => id === claim.person)?.zone,
     answers: view.kind === "open" ? await notificationsOf(view.all, services) : [],
     skipped,
     ...(changed && { changed }),

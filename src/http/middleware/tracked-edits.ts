@@ -1,5 +1,6 @@
 /** Gives the endpoints of single definitions their entity tags, preconditions and history. */
 
+import { effectsOf, storedEffects } from "#apply/advice/effects.ts";
 import {
   type ChangeKind,
   checksumOf,
@@ -8,7 +9,7 @@ import {
   type Version,
   verbOf,
 } from "#apply/history/entry.ts";
-import { editOf, KIND_HISTORY } from "#changes/kinds.ts";
+import { changeOf, editOf, KIND_HISTORY } from "#changes/kinds.ts";
 import { tagOf } from "#changes/views.ts";
 import { declaredSections } from "#config/load.ts";
 import { idOf } from "#definitions/definition.ts";
@@ -110,7 +111,16 @@ export function editTracked(
         edits = (await readAll()).map((saved, at) =>
           editOf({ kind, key: keys[at] ?? "" }, replaced[at] ?? null, saved),
         );
-        await changeLog.record(origin, edits);
+        // This compares all definitions, which would slow down a script that saves thousands.
+        const compared = origin.via === "ui" ? edits.filter(verbOf) : [];
+        const changes = compared.flatMap((one) => changeOf(one, services.clock.now().ms) ?? []);
+        const report =
+          changes.length > 0 &&
+          (await effectsOf({ changes, declared: [], isEdit: true }, services));
+        await changeLog.record(
+          { ...origin, ...(report && { effects: storedEffects(report) }) },
+          edits,
+        );
       }
       const verbs = edits.flatMap((one) => verbOf(one) ?? []);
       return { reply, verb: verbs.join() === "delete,create" ? "rename" : (verbs[0] ?? "none") };

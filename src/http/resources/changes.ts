@@ -2,8 +2,8 @@
 
 import type { Entry } from "#apply/history/entry.ts";
 import { mayList, nameOf } from "#changes/kinds.ts";
-import { planRestore, restore } from "#changes/restore.ts";
-import { authorOf, differenceOf, entriesJson, findChange, maySave } from "#changes/views.ts";
+import { mayRestore, planRestore, restore } from "#changes/restore.ts";
+import { authorOf, differenceOf, entriesJson, findChange } from "#changes/views.ts";
 import { readGlob } from "#lib/glob.ts";
 import { listParams } from "../middleware/list-params.ts";
 import { checkPreconditions, originOf } from "../middleware/preconditions.ts";
@@ -20,14 +20,17 @@ export const changes = [
     const { sinceMs, untilMs } = readTimeRange(query, services.clock.now());
     const { limit, offset } = listParams(query);
     const glob = readGlob(name, "invalid name");
+    const has = (whole: string, part: string): boolean =>
+      query.exact ? whole === part : whole.toLowerCase().includes(part.toLowerCase());
     const matches = (one: Entry): boolean =>
       one.atMs >= sinceMs &&
       one.atMs < untilMs &&
       one.kind === (kind ?? one.kind) &&
       one.batch === (batch || one.batch) &&
-      (!author || authorOf(one) === author) &&
+      (!author || has(authorOf(one), author)) &&
       mayList(user, one) &&
-      (!name || [one.name, nameOf(one)].some((own) => own === name || glob(own)));
+      (!name ||
+        [one.name, nameOf(one), ...(one.parts ?? [])].some((own) => has(own, name) || glob(own)));
     const end = limit < 0 ? Number.POSITIVE_INFINITY : Math.max(0, offset) + limit;
     const found = services.transactions.services.changeLog
       .all()
@@ -44,11 +47,10 @@ export const changes = [
   route("GET /changes/:id", async ({ params, user }, services) => {
     const [entry, contents] = findChange(params.id, user, services);
     const [change] = await entriesJson([entry], services);
-    const sides = [contents.before, contents.after].flatMap((side) => side ?? []);
     return {
       change: change as NonNullable<typeof change>,
       ...differenceOf(user, entry, contents, services),
-      restorable: sides.some(({ team }) => maySave(user, entry, team)),
+      restorable: await mayRestore([entry, contents], user, services),
     };
   }),
   route(

@@ -3,7 +3,7 @@
 import type { DesiredState } from "#api/definitions.ts";
 import { HandlerBody } from "#api/handlers.ts";
 import { advisoriesOf, type Subjects } from "#apply/advice/advisories.ts";
-import { type Effects, effectsOf } from "#apply/advice/effects.ts";
+import { type Effects, effectsOf, storedEffects } from "#apply/advice/effects.ts";
 import { hostHandlerNotes } from "#apply/advice/host-handlers.ts";
 import { misspeltTopicHints } from "#apply/advice/topic-hint.ts";
 import { handlerWarning, type TaskAdvice, taskAdvice } from "#apply/advice/warnings.ts";
@@ -159,9 +159,11 @@ export const definitions = [
               services,
               (id) => hasUser(id, services),
             );
-            if (!plan.changes.some(({ kind }) => kind === "alertmanager")) return;
-            const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
-            await rememberCurrentRoutes(state.team, services);
+            if (plan.changes.some(({ kind }) => kind === "alertmanager")) {
+              const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
+              await rememberCurrentRoutes(state.team, services);
+            }
+            return storedEffects(report);
           },
           origin: { ...origin, ...(comment && { comment }) },
         });

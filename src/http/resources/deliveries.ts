@@ -13,7 +13,6 @@ import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import type { Level } from "#alert/level.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { worstOfLastFiring } from "#alert/traces/last-firing.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
@@ -129,7 +128,7 @@ export const deliveries = [
       ...named(id),
       reassignable: takesReassignments(id),
     }));
-    const healthReceivers = services.delivery.receivers(HEALTH_TOPIC);
+    const healthReceivers = services.delivery.healthReceivers();
     return { handlers, "own-receivers": healthReceivers };
   }),
 ];

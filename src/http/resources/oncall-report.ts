@@ -74,6 +74,7 @@ export const oncallReport = [
       untilMs,
       zone,
       readerZone,
+      rota: wanted,
       people,
       members: [...new Set(rotas.flatMap((rota) => rota.people))],
       ...reader.read({ ...scope, fromMs }),
@@ -92,6 +93,9 @@ export const oncallReport = [
     const summary = summaryOf(report);
     await slice.yieldIfDue();
     const definitions = services.oncall.people();
+    // Health alerts have a task name too, and a rule may have been deleted.
+    const linked = <T extends { readonly task: string }>(one: T): T =>
+      services.tasks.get(one.task) ? one : { ...one, task: "" };
     return plainJsonResponse({
       from: timeText(fromMs),
       until: timeText(untilMs),
@@ -105,8 +109,8 @@ export const oncallReport = [
         incidentsOf(report.wakes).slice(0, REPORT_ALERTS_MAX),
         (incident) => incidentJson(incident, report, definitions),
       ),
-      rules: rules.map(ruleJson),
-      pages: pagesByRule(report.wakes).slice(0, REPORT_ALERTS_MAX),
+      rules: rules.map(ruleJson).map(linked),
+      pages: pagesByRule(report.wakes).slice(0, REPORT_ALERTS_MAX).map(linked),
       response,
       gaps: gapsOf(report),
       ...(query.csv === "incidents" && { csv: incidentsCsv(report) }),

@@ -4,7 +4,7 @@ import type { ResponseBody } from "#api/endpoints.ts";
 import type { RuleTitle } from "#api/rule-files.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import type { RuleContext } from "#rules/prometheus/written-rule.ts";
+import { contextOf } from "#rules/prometheus/rule-settings.ts";
 import { ScriptCache } from "#tasks/script-cache.ts";
 import { mayEdit } from "#teams/access.ts";
 import { badRequest } from "../errors.ts";
@@ -91,13 +91,6 @@ export const ruleFiles = [
     return { text: orBadRequest(() => renderSummary(body)) };
   }),
 ];
-
-function contextOf({ language, ruleSettings }: Uses): RuleContext {
-  return {
-    settings: ruleSettings(),
-    nodesOf: (script) => language.evaluate(script, language.parseVars({})).nodes,
-  };
-}
 
 async function fileOf({ name, text }: { readonly name: string; readonly text: string }) {
   const { isRuleFileName, ruleFileNamed } = await import("#rules/prometheus/rule-editing.ts");

@@ -8,12 +8,18 @@ import { formatList } from "#lib/formats/readable.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { incidentsOf, incidentTitle, type ReportedIncident } from "./incidents.ts";
-import { type Actor, delivered, firstOf, type Interruption } from "./interruptions.ts";
+import {
+  type Actor,
+  delivered,
+  firstOf,
+  type Interruption,
+  type Interruptions,
+} from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
 import { reviewOf, sampleOf } from "./response-times.ts";
 import { pagesByRule } from "./rule-pages.ts";
 
-export interface Report {
+export interface Report extends Interruptions {
   readonly fromMs: number;
   readonly untilMs: number;
   /** The time zone of the first rota. */
@@ -23,10 +29,8 @@ export interface Report {
   readonly people: People;
   /** The IDs of the people in the reported rotas. */
   readonly members: readonly string[];
-  /** The alerts that notified someone in this period, newest first. */
-  readonly wakes: readonly Interruption[];
-  /** Number of alerts that went only to other handlers. */
-  readonly others: number;
+  /** Set if the report is about one rota. */
+  readonly rota?: string | undefined;
   /** When someone was last woken, in ms, even before this period. Absent if not within a month. */
   readonly lastMs?: number;
   readonly coverage?: Coverage;
@@ -39,16 +43,17 @@ export interface Summary {
 }
 
 export function summaryOf(report: Report): Summary {
-  const { members, others, people, wakes, zone } = report;
+  const { members, others, outside = 0, people, rota, wakes, zone } = report;
   if (report.coverage?.isOff && wakes.length === 0)
     return { title: "No pages are recorded", lead: "" };
   const woken = wakes.map((interruption) => wokenBy(interruption, people, zone));
   const night = wakes.filter((_, at) => woken[at]?.length !== 0);
   const awake = [...new Set(woken.flat())];
-  const { day = [], missed = [] } = Object.groupBy(
-    wakes.filter((_, at) => woken[at]?.length === 0),
-    ({ notices }) => (delivered(notices).length > 0 ? "day" : "missed"),
-  );
+  const atNight = new Set(night.map(({ incident }) => incident));
+  const day = wakes.filter(({ incident, reach }) => reach === "person" && !atNight.has(incident));
+  const missed = wakes.filter(({ reach }) => reach === "channel" || reach === "nobody");
+  const pager = rota === undefined ? "an outside pager" : "another rota or an outside pager";
+  const elsewhere = outside === 0 ? [] : [`${many(outside, "incident")} went to ${pager}.`];
   const byDay = day.length === 0 ? [] : [`${countText(day)} notified people during the day.`];
   const unreached = `${countText(missed)} paged nobody`;
   if (night.length === 0) {
@@ -56,18 +61,22 @@ export function summaryOf(report: Report): Summary {
     const { lastMs } = report;
     const last =
       lastMs === undefined ? [] : [`Someone was last woken on ${timeText(report, lastMs)}.`];
-    const title = missed.length === 0 ? "Everybody slept" : unreached;
-    return { title, lead: [...byDay, ...rest, ...last].join(" ") };
+    const quiet = rota === undefined ? "No rota paged anybody" : `Rota ${rota} paged nobody`;
+    const title = missed.length === 0 ? `${quiet} at night` : unreached;
+    return { title, lead: [...byDay, ...elsewhere, ...rest, ...last].join(" ") };
   }
-  const asleep = members.filter((who) => !awake.includes(who));
-  const slept =
-    asleep.length === 0 ? [] : [`${formatList(asleep.map((who) => nameOf(who, people)))} slept.`];
+  const spared = members.filter((who) => !awake.includes(who)).map((who) => nameOf(who, people));
+  const were = spared.length === 1 ? "was" : "were";
+  const by = rota === undefined ? "a rota" : "this rota";
+  const unpaged =
+    spared.length === 0 ? [] : [`${formatList(spared)} ${were} not paged by ${by} at night.`];
   return {
     title: `${countText(night)} woke ${awake.length === 1 ? "1 person" : `${awake.length} people`}`,
     lead: [
       formatAcks(incidentsOf(night)),
-      ...slept,
+      ...unpaged,
       ...byDay,
+      ...elsewhere,
       ...(missed.length === 0 ? [] : [`${unreached}.`]),
     ].join(" "),
   };
@@ -252,7 +261,7 @@ export function reportText(
     ...(happened.length > 0 || report.readerZone ? [`Times are in ${zone}.`] : []),
     ...(happened.length === 0 ? [] : ["", ...happened]),
     ...responseLines(review),
-    ...(unanswered.length === 0 ? [] : ["", "Pages that nobody acknowledged:", ...unanswered]),
+    ...(unanswered.length === 0 ? [] : ["", "Incidents that nobody acknowledged:", ...unanswered]),
     ...(noisy.length === 0 ? [] : ["", "Changes that would let people sleep:", ...noisy]),
   ].join("\n");
 }

@@ -23,6 +23,10 @@ export function incidentsOf(alerts: readonly Interruption[]): readonly ReportedI
   return incidents;
 }
 
+export function pagingIncidents(alerts: readonly Interruption[]): readonly ReportedIncident[] {
+  return incidentsOf(alerts).filter(({ reach }) => reach === "person");
+}
+
 function merge(alerts: readonly Interruption[]): ReportedIncident {
   const {
     overMs: _,

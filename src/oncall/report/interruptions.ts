@@ -55,7 +55,13 @@ export interface Note extends Actor {
   readonly text: string;
 }
 
+/** Whom an incident has reached, from best to worst. Every count of the report filters on it. */
+const REACHES = ["person", "pager", "channel", "nobody"] as const;
+export type Reach = (typeof REACHES)[number];
+
 export interface Interruption {
+  /** Of the whole incident. In the report of one rota, the people of other rotas count as a pager. */
+  readonly reach: Reach;
   readonly topic: string;
   readonly id: string;
   readonly taskName: string;
@@ -107,22 +113,33 @@ export interface Scope {
 export interface Interruptions {
   /** Newest first. */
   readonly wakes: readonly Interruption[];
-  /** The number of alerts that notified channels in the period, and never paged a person. */
+  /** The number of alerts in the period whose incident has reached only channels. */
   readonly others: number;
+  /** The number of incidents in the period that have reached a pager, but none of these people. */
+  readonly outside?: number;
 }
 
 export class InterruptionReader {
   readonly #personOf: PersonOf;
   readonly #notesOf: (firing: AlertFiring) => readonly Note[];
   /** Alerts that paged nobody also keep an incident open, so their times are kept. */
-  readonly #firings: (Firing & { readonly paged: AlertFiring | undefined })[] = [];
-  /** When each of the other firings first notified a channel, in ms. */
-  readonly #others: number[] = [];
+  readonly #firings: (Firing & {
+    readonly paged: AlertFiring | undefined;
+    /** When it first notified a pager or a person, and any receiver. */
+    readonly rangMs: number | undefined;
+    readonly sentMs: number | undefined;
+  })[] = [];
+  readonly #isPager: (topic: string, handler: string) => boolean;
 
   /** `notesOf` returns the notes that are kept outside the history. */
-  constructor(personOf: PersonOf, notesOf: (firing: AlertFiring) => readonly Note[] = () => []) {
+  constructor(
+    personOf: PersonOf,
+    notesOf: (firing: AlertFiring) => readonly Note[] = () => [],
+    isPager: (topic: string, handler: string) => boolean = () => false,
+  ) {
     this.#personOf = personOf;
     this.#notesOf = notesOf;
+    this.#isPager = isPager;
   }
 
   add(given: AlertFiring): void {
@@ -134,7 +151,12 @@ export class InterruptionReader {
       ? { ...given, record: given.record.filter((one) => !isUnsent(one)) }
       : given;
     const attempts = firing.record.filter(isAttempt);
-    const sent = attempts.find(({ verb }) => verb === "paged");
+    const undelivered = undeliveredIn(firing.record);
+    const sent = attempts.filter((one) => !undelivered.has(one));
+    const rang = sent.find(
+      (one) =>
+        this.#isPager(firing.topic, one.details.handler ?? "") || this.#recipientOf(firing, one),
+    );
     const isPaged = attempts.some((page) => this.#recipientOf(firing, page));
     const { beganMs, group, handledMs, overMs = Number.POSITIVE_INFINITY, pagedMs } = firing;
     this.#firings.push({
@@ -144,18 +166,31 @@ export class InterruptionReader {
       overMs,
       pagedMs,
       paged: isPaged ? firing : undefined,
+      rangMs: rang?.atMs,
+      sentMs: sent[0]?.atMs,
     });
-    if (!isPaged && sent !== undefined) this.#others.push(sent.atMs);
   }
 
   read(scope: Scope): Interruptions {
-    const wakes = splitIntoIncidents(this.#firings).flatMap((firings, incident) =>
-      firings.flatMap(({ paged }) => (paged && this.#interruptionOf(paged, incident, scope)) ?? []),
-    );
-    return {
-      wakes: wakes.sort((a, b) => firstOf(b) - firstOf(a)),
-      others: this.#others.filter((ms) => isWithin(scope, ms)).length,
-    };
+    const wakes: Interruption[] = [];
+    let [others, outside] = [0, 0];
+    const isInScope = (ms: number | undefined): boolean => ms !== undefined && isWithin(scope, ms);
+    for (const [incident, firings] of splitIntoIncidents(this.#firings).entries()) {
+      const own = firings.flatMap(
+        ({ paged }) => (paged && this.#interruptionOf(paged, incident, scope)) ?? [],
+      );
+      const reached = [
+        own.some(({ notices }) => delivered(notices).length > 0),
+        firings.some(({ rangMs }) => rangMs !== undefined),
+        firings.some(({ sentMs }) => sentMs !== undefined),
+      ];
+      const reach = REACHES.find((_, i) => reached[i]) ?? "nobody";
+      for (const one of own) wakes.push({ ...one, reach });
+      if (reach === "pager" && firings.some(({ rangMs }) => isInScope(rangMs))) outside++;
+      if (reach === "channel" && own.length === 0)
+        others += firings.filter(({ sentMs }) => isInScope(sentMs)).length;
+    }
+    return { wakes: wakes.sort((a, b) => firstOf(b) - firstOf(a)), others, outside };
   }
 
   #recipientOf(
@@ -179,15 +214,17 @@ export class InterruptionReader {
     }
     // A reassignment can use any rota of its person. It counts for the rota that had the alert.
     const origin =
-      details.cause === "reassigned" &&
-      firing.record.find(
-        (one) => isAttempt(one) && one.details.cause !== "reassigned" && one.details.rota,
-      );
+      isReassigned(details) &&
+      firing.record.find((one) => isAttempt(one) && !isReassigned(one.details) && one.details.rota);
     const rota = origin && this.#recipientOf(firing, origin)?.rota;
     return rota ? { ...person, rota } : person;
   }
 
-  #interruptionOf(firing: AlertFiring, incident: number, scope: Scope): Interruption | undefined {
+  #interruptionOf(
+    firing: AlertFiring,
+    incident: number,
+    scope: Scope,
+  ): Omit<Interruption, "reach"> | undefined {
     const { beganMs, events, group, id, overMs, record, topic, worst } = firing;
     if (!record.some((page) => isAttempt(page) && isWithin(scope, page.atMs))) return undefined;
     const undelivered = undeliveredIn(record);
@@ -236,6 +273,9 @@ export class InterruptionReader {
     };
   }
 }
+
+const isReassigned = ({ cause }: ActionDetails): boolean =>
+  cause === "reassigned" || cause === "substitute";
 
 const isWithin = ({ fromMs, untilMs }: Scope, ms: number): boolean => fromMs <= ms && ms < untilMs;
 

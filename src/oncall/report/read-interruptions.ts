@@ -7,14 +7,17 @@ import { comparePositions, type HistoryEvent } from "#alert/history/entry.ts";
 import { isAttempt } from "#alert/history/firing-record.ts";
 import { FiringStream } from "#alert/history/firing-stream.ts";
 import { alertKey, noteFinder } from "#alert/history/firings.ts";
+import { attemptsKey } from "#alert/history/last-sends.ts";
 import { startBefore, startEvent } from "#alert/history/missing-start.ts";
 import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import type { Topics } from "#alert/ports.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
+import { serviceOfHandler } from "#alertmanager/integration.ts";
 import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
+import { wakesOf } from "#domain/waking.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { OncallDeps } from "../feature.ts";
@@ -36,11 +39,22 @@ export async function readInterruptions(
   rota: string | undefined,
 ): Promise<InterruptionReader> {
   const { clock, handlers, marks, oncall, routes } = services;
-  const specs = handlers
+  const all = handlers
     .topics()
     .flatMap((topic) => handlers.list(topic))
-    .concat(routes.config?.handlers.map(({ spec }) => spec) ?? [])
-    .filter(({ kind }) => kind === "oncall");
+    .concat(routes.config?.handlers.map(({ spec }) => spec) ?? []);
+  const specs = all.filter(({ kind }) => kind === "oncall");
+  const pagers = new Set(
+    all.flatMap((one) =>
+      wakesOf(serviceOfHandler(one)) === "yes" ? attemptsKey(one.topic, one.id) : [],
+    ),
+  );
+  // A script's or a global handler has no definition, but its kind is in its ID.
+  const isPager = (topic: string, handler: string): boolean =>
+    pagers.has(attemptsKey(topic, handler)) ||
+    wakesOf({
+      kind: /^global:(.*)|^(pagerduty2|opsgenie2|\D+)\d+$/.exec(handler)?.slice(1).join("") ?? "",
+    }) === "yes";
   const sinceMs = fromMs - LOOKBACK_MS;
   const actions = await services.actions.read({
     topics: [],
@@ -61,14 +75,17 @@ export async function readInterruptions(
           (personOf(topic, details.handler ?? "", details, atMs) ?? details).rota === rota),
     );
   const marksOf = noteFinder(marks.list());
-  const reader = new InterruptionReader(personOf, (firing) =>
-    marksOf(firing).map(({ text, user }) => ({ text, who: user })),
+  const reader = new InterruptionReader(
+    personOf,
+    (firing) => marksOf(firing).map(({ text, user }) => ({ text, who: user })),
+    isPager,
   );
-  if (own.length === 0 && pages.length === 0) return reader;
-  // A route can page for the alerts of any topic.
-  const topics = own.some(({ id }) => isOfRoute(id))
-    ? []
-    : [...new Set([...own, ...pages].map(({ topic }) => topic))];
+  if (own.length === 0 && pages.length === 0 && rota !== undefined) return reader;
+  // A route or an outside pager can page for the alerts of any topic.
+  const topics =
+    rota === undefined || own.some(({ id }) => isOfRoute(id))
+      ? []
+      : [...new Set([...own, ...pages].map(({ topic }) => topic))];
   const stream = new FiringStream(
     (topic, alert) => incidentGroupOf(topic, alert, services),
     (firing) => reader.add(firing),

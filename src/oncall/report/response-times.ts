@@ -4,7 +4,7 @@ import type { HistoryAssignee } from "#alert/history/entry.ts";
 import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { distinctNames } from "../person.ts";
-import { incidentsOf, type ReportedIncident } from "./incidents.ts";
+import { pagingIncidents, type ReportedIncident } from "./incidents.ts";
 import { firstOf, type Interruption, type PersonNotification } from "./interruptions.ts";
 import type { People } from "./night-hours.ts";
 
@@ -17,14 +17,20 @@ interface Sample {
 }
 
 export function reviewOf(wakes: readonly Interruption[], people: People): ResponseReview {
-  const incidents = incidentsOf(wakes);
+  const incidents = pagingIncidents(wakes);
   const rows = (
     keyOf: (page: PersonNotification) => string | undefined,
     sampleFor: (incident: ReportedIncident, page: PersonNotification) => Sample,
   ) => {
     const pages = incidents.flatMap((incident) =>
-      [...Map.groupBy(incident.notices, keyOf)].flatMap(([id, [page]]) =>
-        id === undefined || page === undefined ? [] : { id, page, ...sampleFor(incident, page) },
+      [...Map.groupBy(incident.notices, keyOf)].flatMap(([id, own]) =>
+        own
+          .slice(0, 1)
+          .flatMap((page) =>
+            id === undefined || own.every((one) => one.isUndelivered)
+              ? []
+              : { id, page, ...sampleFor(incident, page) },
+          ),
       ),
     );
     return [...Map.groupBy(pages, ({ id }) => id)].sort(([a], [b]) => compareBytes(a, b));

@@ -15,7 +15,7 @@ import { allRoutes, matchRoutes } from "#alertmanager/routes.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
 import type { RequestBody } from "#api/endpoints.ts";
 import type { RouteEditBody, RouteFile, RoutePreview } from "#api/route-editor.ts";
-import { effectsOf } from "#apply/advice/effects.ts";
+import { effectsOf, storedEffects } from "#apply/advice/effects.ts";
 import type { Requester } from "#apply/apply.ts";
 import { applyState, checkedSteps, planState } from "#apply/apply.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
@@ -118,6 +118,7 @@ export async function saveEdit(
       // Another apply may have finished while this one waited for the lock.
       baseOf(call.body, services);
       await authorizeChanges(call.user, state, changes, services);
+      return storedEffects(await effectsOf({ changes, declared: [], isEdit: true }, services));
     },
     ...requester,
   });

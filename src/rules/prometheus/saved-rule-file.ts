@@ -25,7 +25,10 @@ export function savedRuleFileOf(
 }
 
 /** The rule file with only this rule. Returns `undefined` if no such file gives the task's script. */
-export function ruleTextOf(task: StoredTask, context: RuleContext): string | undefined {
+export function ruleTextOf(
+  task: Pick<StoredTask, "id" | "ruleFile" | "script">,
+  context: RuleContext,
+): string | undefined {
   const name = task.ruleFile ?? writtenRuleOf(task.script, context)?.file ?? "";
   if (name === "") return undefined;
   const { text, written } = updateRuleFile(ruleFileNamed(name, ""), [task], context);

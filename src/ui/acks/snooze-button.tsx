@@ -1,14 +1,25 @@
 /** The Snooze button, which acknowledges alerts for a limited time. */
 
 import { useState } from "preact/hooks";
-import { SNOOZES, type Snooze } from "#domain/snooze.ts";
+import { SNOOZES, type Snooze, snoozeLabel } from "#domain/snooze.ts";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { findPerson } from "../oncall/schedule.ts";
+import { browserZone } from "../oncall/zone.ts";
+
+interface Props {
+  readonly user: string;
+  readonly snooze: (length: Snooze, zone: string) => void;
+}
 
 /** Renders the button and its choices inside a row of buttons. */
-export function SnoozeButton({ snooze }: { snooze: (length: Snooze) => void }) {
+export function SnoozeButton({ snooze, user }: Props) {
   const [isOpen, setOpen] = useState(false);
+  const { data } = usePolled("snooze people", (signal) => call("GET /people", { signal }), 60_000);
+  const zone = findPerson(data?.people ?? [], user)?.zone ?? browserZone();
   const choose = (length: Snooze): void => {
     setOpen(false);
-    snooze(length);
+    snooze(length, zone);
   };
   return (
     <>
@@ -23,7 +34,7 @@ export function SnoozeButton({ snooze }: { snooze: (length: Snooze) => void }) {
         >
           {SNOOZES.map((length) => (
             <button key={length.id} type="button" class="act" onClick={() => choose(length)}>
-              {length.label}
+              {snoozeLabel(length, zone)}
             </button>
           ))}
         </fieldset>

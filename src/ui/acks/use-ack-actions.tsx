@@ -13,8 +13,7 @@ import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
-import { findPerson } from "../oncall/schedule.ts";
-import { browserZone, nextMorning } from "../oncall/zone.ts";
+import { nextMorning } from "../oncall/zone.ts";
 import { useNamePrompt } from "./name-prompt.tsx";
 
 export interface AckActions {
@@ -24,7 +23,12 @@ export interface AckActions {
   readonly acknowledge: (alerts: readonly Alert[], among?: readonly Alert[]) => void;
   /** Acknowledges alerts that have to be loaded first. */
   readonly acknowledgeAll: (load: () => Promise<readonly Alert[]>) => void;
-  readonly snooze: (alerts: readonly Alert[], length: Snooze, among: readonly Alert[]) => void;
+  readonly snooze: (
+    alerts: readonly Alert[],
+    among: readonly Alert[],
+    length: Snooze,
+    zone: string,
+  ) => void;
   readonly unacknowledge: (alerts: readonly Alert[]) => void;
   /** The note is sent with the page. */
   readonly reassign: (alerts: readonly Alert[], handler: string, note: string) => void;
@@ -70,9 +74,8 @@ const SKIP_UNSENT: Change = { "skip-unsent": true };
 /** Only the row of a single alert responds to a muted alert that nobody has been sent. */
 const scopeOf = (among: readonly AlertId[]): Change => (among.length > 1 ? SKIP_UNSENT : {});
 
-async function endOf({ ms }: Snooze, user: string): Promise<Change> {
+function endOf({ ms }: Snooze, zone: string): Change {
   if (ms !== undefined) return { duration: `${ms}ms` };
-  const zone = findPerson((await call("GET /people")).people, user)?.zone ?? browserZone();
   return { until: new Date(nextMorning(zone, Date.now())).toISOString() };
 }
 
@@ -100,13 +103,13 @@ export function useAckActions(refresh: () => void): AckActions {
           setOutcome(await postChange(await load(), { action: "take", user, ...SKIP_UNSENT })),
         ),
       ),
-    snooze: (alerts, length, among) =>
+    snooze: (alerts, among, length, zone) =>
       run((user) =>
-        runAction(`Could not snooze ${all(alerts)}`, async () =>
-          setOutcome(
-            await postChange(alerts, { user, ...scopeOf(among), ...(await endOf(length, user)) }),
-          ),
-        ),
+        change(`Could not snooze ${all(alerts)}`, alerts, {
+          user,
+          ...scopeOf(among),
+          ...endOf(length, zone),
+        }),
       ),
     unacknowledge: (alerts) =>
       change(`Could not unacknowledge ${all(alerts)}`, alerts, { action: "give back", user: name }),

@@ -39,18 +39,23 @@ export function ChangeDetails({ id, onRestored }: { id: string; onRestored: () =
   );
   const [plan, setPlan] = useState<RestorePlan & { readonly undo: boolean }>();
   const [secrets, setSecrets] = useState<Readonly<Record<string, string>>>({});
+  const [keep, setKeep] = useState<readonly string[]>([]);
   const [isDone, setDone] = useState(false);
   const { errorText, runAction } = useActionRunner(onRestored);
   if (data === undefined) return <Loading what="the change" loadError={loadError} />;
-  const preview = (undo: boolean) =>
+  const preview = (undo: boolean, given = { secrets, keep }) =>
     runAction("Could not restore this version", async () => {
       setDone(false);
+      setSecrets(given.secrets);
+      setKeep(given.keep);
       setPlan({
-        ...(await call("POST /changes/:id/preview", { params, body: { undo, secrets } })),
+        ...(await call("POST /changes/:id/preview", { params, body: { undo, ...given } })),
         undo,
       });
     });
-  const missing = plan?.["missing-secrets"] ?? [];
+  const start = (undo: boolean) => preview(undo, { secrets: {}, keep: [] });
+  const missing = plan?.prompts ?? [];
+  const isDifferent = plan?.["different-secrets"] !== undefined;
   const submit = (event: Event): void => {
     event.preventDefault();
     if (plan === undefined) return;
@@ -58,7 +63,7 @@ export function ChangeDetails({ id, onRestored }: { id: string; onRestored: () =
     if (missing.length > 0) return void preview(plan.undo);
     const request = {
       params,
-      body: { undo: plan.undo, secrets },
+      body: { undo: plan.undo, secrets, keep, "new-secrets": isDifferent },
       headers: { "If-Match": plan.etag },
     };
     void runAction("Could not restore this version", async () => {
@@ -72,11 +77,11 @@ export function ChangeDetails({ id, onRestored }: { id: string; onRestored: () =
       <Difference of={data} />
       {data.restorable && !plan?.changes && (
         <p class="go">
-          <button type="button" class="act" onClick={() => preview(true)}>
+          <button type="button" class="act" onClick={() => start(true)}>
             Undo this change
           </button>
           {data.change.verb !== "delete" && (
-            <button type="button" class="act" onClick={() => preview(false)}>
+            <button type="button" class="act" onClick={() => start(false)}>
               Restore this version
             </button>
           )}
@@ -95,21 +100,45 @@ export function ChangeDetails({ id, onRestored }: { id: string; onRestored: () =
             </p>
           ))}
           {missing.length > 0 && (
-            <p>The history stores no secrets. Enter the part that is shown as REDACTED.</p>
+            <p>
+              The history stores no secrets, so enter each whole value again.
+              {plan["saved-by"] && <Name>{` That version was saved by ${plan["saved-by"]}.`}</Name>}
+            </p>
           )}
-          {missing.map((name) => (
-            <InputField
-              key={name}
-              label={<Name>{name}</Name>}
-              type="password"
-              autoComplete="off"
-              required
-              value={secrets[name] ?? ""}
-              onChange={(value) => setSecrets({ ...secrets, [name]: value })}
-            />
+          {missing.map(({ name, masked, "can-keep": canKeep }) => (
+            <div key={name} class="change-details">
+              <InputField
+                label={<Name>{`${name} (${masked})`}</Name>}
+                type="password"
+                autoComplete="off"
+                required
+                value={secrets[name] ?? ""}
+                onChange={(value) => setSecrets({ ...secrets, [name]: value })}
+              />
+              {canKeep && (
+                <button
+                  type="button"
+                  class="link"
+                  onClick={() =>
+                    preview(plan.undo, {
+                      secrets: { ...secrets, [name]: "" },
+                      keep: [...keep, name],
+                    })
+                  }
+                >
+                  Keep the current secret
+                </button>
+              )}
+            </div>
           ))}
           <FormButtons
-            action={missing.length > 0 ? "Continue" : "Restore"}
+            action={
+              missing.length > 0
+                ? "Continue"
+                : isDifferent
+                  ? "Restore with the new secret"
+                  : "Restore"
+            }
             disabled={false}
             onCancel={() => setPlan(undefined)}
           />

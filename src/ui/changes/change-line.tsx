@@ -12,14 +12,20 @@ export type Subject = { readonly kind: ChangeEntry["kind"]; readonly name?: stri
 
 export function ChangesLink({ kind, name = "" }: Subject) {
   return (
-    <a class="link" href={linkTo("changes", { kind, name })}>
+    <a class="link" href={linkTo("changes", { kind, name, exact: name && "true" })}>
       Changes{name && <span class="unseen"> of {name}</span>}
     </a>
   );
 }
 
-export function ChangeLine({ change, href }: { change: ChangeEntry; href?: string }) {
-  const { comment, id, kind, lost, name, time } = change;
+interface Props {
+  readonly change: ChangeEntry;
+  readonly href?: string;
+  readonly showsEffects: boolean;
+}
+
+export function ChangeLine({ change, href, showsEffects }: Props) {
+  const { comment, effects = [], id, kind, lost, name, relevant, time } = change;
   return (
     <p class="change-line">
       <a class="link" href={href ?? linkTo("changes", { kind, name, id })}>
@@ -30,6 +36,13 @@ export function ChangeLine({ change, href }: { change: ChangeEntry; href?: strin
         <Name>{authorText(change) + (comment ? `: ${comment}` : "")}</Name>
         {lost && <b class="failure">, {LOST}</b>}
       </small>
+      {relevant && <b>Affects this incident's rule or receiver</b>}
+      {showsEffects &&
+        effects.map((text) => (
+          <small key={text}>
+            <Name>{text}</Name>
+          </small>
+        ))}
     </p>
   );
 }
@@ -37,7 +50,7 @@ export function ChangeLine({ change, href }: { change: ChangeEntry; href?: strin
 /** Says who has made the version that a form conflicts with. Following a link would close the form. */
 export function LastChange(subject: Subject) {
   const load = (signal: AbortSignal) =>
-    call("GET /changes", { query: { ...subject, limit: 1 }, signal });
+    call("GET /changes", { query: { ...subject, exact: true, limit: 1 }, signal });
   const last = usePolled(`last change ${subject.kind} ${subject.name}`, load, 5000).data
     ?.changes[0];
   if (last === undefined) return null;

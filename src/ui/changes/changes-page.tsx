@@ -21,7 +21,8 @@ export function ChangesPage({ route }: { route: Route }) {
     (key) => route.query.get(key) ?? "",
   );
   const [limit, setLimit] = useState(PAGE);
-  const query = { kind: (kind || undefined) as ChangeEntry["kind"], name, author, limit };
+  const exact = route.query.has("exact") || undefined;
+  const query = { kind: (kind || undefined) as ChangeEntry["kind"], name, author, exact, limit };
   const polled = usePolled(
     `changes ${JSON.stringify(query)}`,
     (signal) => call("GET /changes", { query, signal }),
@@ -29,7 +30,8 @@ export function ChangesPage({ route }: { route: Route }) {
   );
   const { data, refresh } = polled;
   useEffect(() => setTitle("Changes"), []);
-  const filter = (key: string) => (value: string) => updateRoute(route, { [key]: value, id: "" });
+  const filter = (key: string) => (value: string) =>
+    updateRoute(route, { [key]: value, id: "", exact: "" });
   return (
     <section class="now">
       {data && <StaleWarning polled={polled} />}
@@ -45,7 +47,7 @@ export function ChangesPage({ route }: { route: Route }) {
             </option>
           ))}
         </Dropdown>
-        <InputField label="ID" value={name} placeholder="disk*" onChange={filter("name")} />
+        <InputField label="Name" value={name} onChange={filter("name")} />
         <InputField label="Author" value={author} onChange={filter("author")} />
       </div>
       {data === undefined && <Loading what="changes" loadError={polled.loadError} />}
@@ -55,6 +57,7 @@ export function ChangesPage({ route }: { route: Route }) {
           <li key={change.id}>
             <ChangeLine
               change={change}
+              showsEffects={change.id === id}
               href={linkWithParams(route, { id: change.id === id ? "" : change.id })}
             />
             {change.id === id && <ChangeDetails id={id} onRestored={refresh} />}

@@ -2,7 +2,6 @@
 
 import { LastChange } from "../changes/change-line.tsx";
 import { Changes } from "../changes/diff.tsx";
-import { Time } from "../components/level-icon.tsx";
 import { differences, type SavedTask } from "./editing.ts";
 import type { Editing } from "./use-editing.ts";
 
@@ -10,11 +9,13 @@ export function Conflict({ conflicting, editing }: { conflicting: SavedTask; edi
   return (
     <section class="conflict" role="status" aria-label="Edit conflict">
       <p>
-        <strong>Someone else saved this rule</strong> at{" "}
-        <Time at={Date.parse(conflicting.modified)} seconds /> while you were editing. Your version
-        differs from theirs as follows:
+        <strong>Someone else saved this rule</strong> while you were editing. Your version differs
+        from theirs as follows:
       </p>
-      <LastChange kind="task" name={conflicting.id} />
+      <LastChange
+        kind="task"
+        name={conflicting.ruleFile ? `${conflicting.id.split(".")[0]}.*` : conflicting.id}
+      />
       <Changes lines={differences(conflicting, editing)} />
       <p class="go">
         <button type="button" class="act" onClick={editing.adoptSavedVersion}>

@@ -32,7 +32,7 @@ import { NextSteps } from "./next-steps.tsx";
 import { Note } from "./note.tsx";
 import { loadRecentHistory, type RecentHistory } from "./recent-history.ts";
 import { Response } from "./response.tsx";
-import { ActiveSilence } from "./silencing.tsx";
+import { IncidentSilences, SilenceLine } from "./silencing.tsx";
 import { alertSubject, incidentSubject } from "./subject.ts";
 import { Facts, Summary } from "./summary.tsx";
 import { Timeline } from "./timeline.tsx";
@@ -78,6 +78,12 @@ export function IncidentPage({ route }: { route: Route }) {
           {explained && needsExplanation(explained) && (
             <Explanation alert={explained} isNamed={!selected} />
           )}
+          {whole?.ended && whole.explanation && (
+            <p class="route-notice">{escapeHidden(whole.explanation)}</p>
+          )}
+          {incident && incident.silences.length > 0 && !selected?.silence && (
+            <IncidentSilences ids={incident.silences} refresh={refresh} />
+          )}
         </Summary>
         <Chart {...{ subject, alert, task, now }} />
         <div>
@@ -119,7 +125,7 @@ export function IncidentPage({ route }: { route: Route }) {
               <ol class="lines change-list">
                 {incident.changes.map((change) => (
                   <li key={change.id}>
-                    <ChangeLine change={change} />
+                    <ChangeLine change={change} showsEffects={change.relevant === true} />
                   </li>
                 ))}
               </ol>
@@ -196,7 +202,7 @@ function AlertSteps({ data, now, refresh }: AlertProps & { refresh: () => void }
   const found = useRouting({ topic, id });
   const isInhibited = notifications.recipients.some(({ state }) => state === "inhibited");
   const causes = {
-    silenced: silence && <ActiveSilence {...{ silence, refresh }} />,
+    silenced: silence && <SilenceLine {...{ silence, refresh }} />,
     inhibited: isInhibited && found?.["inhibited-by"] && <InhibitedBy found={found} />,
   };
   const routed = found?.file === "" ? undefined : found?.labels;

@@ -117,6 +117,7 @@ function Actions(props: Props) {
   );
   const mine = all.filter(({ acknowledged }) => acknowledged?.user === actions.name);
   const others = all.filter(({ acknowledged: ack }) => ack?.user !== actions.name || ack.asked);
+  const snoozed = mine.filter(({ notifications }) => notifications.assignee?.snoozed);
   const resolvable = all.filter((one) => one.resolvable);
   const chosen = edited ?? proposed;
   const onCancel = (): void => {
@@ -140,8 +141,16 @@ function Actions(props: Props) {
             {mine.length === all.length ? "Keep assigned to me" : "Assign to me"}
           </button>
         )}
+        {open.length + others.length === 0 && snoozed.length > 0 && (
+          <button type="button" class="act" onClick={() => actions.acknowledge(snoozed)}>
+            Acknowledge instead
+          </button>
+        )}
         {open.length + mine.length > 0 && (
-          <SnoozeButton snooze={(length) => actions.snooze([...open, ...mine], length, all)} />
+          <SnoozeButton
+            user={actions.name}
+            snooze={(...end) => actions.snooze([...open, ...mine], all, ...end)}
+          />
         )}
         <ReassignButton
           alerts={all}

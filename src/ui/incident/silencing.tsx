@@ -1,26 +1,47 @@
 /** Shows the silence that mutes an alert, and expires it. */
 
-import { useState } from "preact/hooks";
-import type { ApiError } from "../api/api.ts";
+import type { Silence } from "#api/silences.ts";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
 import { expireBatch } from "../silences/batches.ts";
-import type { EventData } from "./load-event.ts";
 
 interface Props {
-  readonly silence: NonNullable<EventData["silence"]>;
+  /** `covered` is the number of firing alerts that it mutes, if that is known. */
+  readonly silence: Silence & { readonly covered?: number };
   readonly refresh: () => void;
 }
 
-export function ActiveSilence({ silence, refresh }: Props) {
-  const [errorText, setErrorText] = useState("");
-  const end = async (id: string): Promise<void> => {
-    await expireBatch(id).catch((error: ApiError) => setErrorText(error.message));
+/** The silences of an incident, as long as the server has them. A batch is shown once. */
+export function IncidentSilences({
+  ids,
+  refresh,
+}: {
+  ids: readonly string[];
+  refresh: () => void;
+}) {
+  const polled = usePolled(
+    "incident silences",
+    (signal) => call("GET /alerts/silences", { signal }),
+    5000,
+  );
+  const own = polled.data?.silences.filter(({ id }) => ids.includes(id)) ?? [];
+  const reload = (): void => {
+    polled.refresh();
     refresh();
   };
+  return [...new Map(own.map((one) => [one.batch ?? one.id, one])).values()].map((silence) => (
+    <SilenceLine key={silence.id} silence={silence} refresh={reload} />
+  ));
+}
+
+export function SilenceLine({ silence, refresh }: Props) {
+  const { errorText, runAction } = useActionRunner(refresh);
   const { covered } = silence;
   return (
     <p class="silenced">
@@ -33,18 +54,20 @@ export function ActiveSilence({ silence, refresh }: Props) {
           </>
         )}
       </span>
-      <Permitted to="respond">
-        <ConfirmButton
-          action="Expire"
-          target="silence"
-          warning={`This silence matches ${pluralize(covered, "alert")}.`}
-          skipsConfirmation={covered < 2}
-          onConfirm={() => end(silence.id)}
-        />
-      </Permitted>
-      {errorText !== "" && (
-        <span class="failure">Could not expire the silence: {escapeHidden(errorText)}</span>
+      {silence.status === "active" && (
+        <Permitted to="respond">
+          <ConfirmButton
+            action="Expire"
+            target="silence"
+            warning={`This silence ${covered === undefined ? "can match other alerts too" : `matches ${pluralize(covered, "alert")}`}.`}
+            skipsConfirmation={covered !== undefined && covered < 2}
+            onConfirm={() =>
+              runAction("Could not expire the silence", () => expireBatch(silence.id))
+            }
+          />
+        </Permitted>
       )}
+      {errorText !== "" && <span class="failure">{escapeHidden(errorText)}</span>}
     </p>
   );
 }

@@ -1,4 +1,4 @@
-/** Counts the pages of each rule, and those that nobody acknowledged. */
+/** Counts each rule's incidents that paged somebody, and those that nobody acknowledged. */
 
 import type { RulePages } from "#api/oncall-report.ts";
 import { Name } from "../components/name.tsx";
@@ -8,13 +8,13 @@ export function PagesByRule({ rules }: { rules: readonly RulePages[] }) {
   if (rules.length === 0) return null;
   return (
     <>
-      <h2 class="part">Pages by rule</h2>
+      <h2 class="part">Incidents by rule</h2>
       <div class="table rule-pages">
         <table>
           <thead>
             <tr>
               <th>Rule</th>
-              <th class="number">Pages</th>
+              <th class="number">Incidents</th>
               <th class="number">Not acknowledged</th>
             </tr>
           </thead>

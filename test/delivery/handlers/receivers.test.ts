@@ -14,12 +14,13 @@ test("handlers that send through the same account count as one receiver", () => 
     }),
   };
   const { service } = bench([named]);
-  const add = (id: string, to: string) => service.handlers.set(spec({ id, options: { to } }));
-  expect(service.reports.receivers("t")).toBe(0);
+  const add = (id: string, to: string) =>
+    service.handlers.set(spec({ topic: "kapacitor", id, options: { to } }));
+  expect(service.reports.healthReceivers()).toBe(0);
   add("a", "slack");
   add("b", "slack");
-  expect(service.reports.receivers("t")).toBe(1);
+  expect(service.reports.healthReceivers()).toBe(1);
   add("c", "");
   add("d", "");
-  expect(service.reports.receivers("t")).toBe(3);
+  expect(service.reports.healthReceivers()).toBe(3);
 });

@@ -8,7 +8,7 @@ import type { Labels } from "#alert/events/group-notification.ts";
 import { isLater } from "#alert/events/incident.ts";
 import type { Delivery, HandlerServices, MessageFacts } from "#alert/handlers/handler.ts";
 import type { Outcome } from "#alert/handlers/outcome.ts";
-import { contactOf } from "#alert/handlers/receiver-name.ts";
+import { contactOf, isSubstitute } from "#alert/handlers/receiver-name.ts";
 import { OK } from "#alert/level.ts";
 import { describe, type MessageAlert } from "#alert/message/describe.ts";
 import { type Message, minimalMessage } from "#alert/message/message.ts";
@@ -41,7 +41,7 @@ export function messageOf(
   const isEscalated = escalation !== "" || facts?.isLaterMethod(event.topic, handlerId) === true;
   return describe({
     alerts: alerts.map((alert) => ({
-      ...alertOf(alert, ackUrl, escalation, services),
+      ...alertOf(alert, ackUrl, escalation, services, handlerId),
       isEscalated,
     })),
     groupLabels: labels,
@@ -91,6 +91,7 @@ function alertOf(
   ackUrl: string,
   escalation: string,
   { facts, orphanReason, person }: HandlerServices,
+  handlerId: string,
 ): MessageAlert {
   const state = facts?.stateOf(given.topic, given.id);
   const event = state ? unlessRefired(given, state) : given;
@@ -100,7 +101,7 @@ function alertOf(
   // An alert with `.noRecoveries()` is news although it has returned to OK.
   const hasResolved = needsAnswer(event) && event.recoverable && state?.level === OK;
   const orphaned = event.level !== OK && orphanReason?.(event);
-  const response = facts && responseTo(event, facts, person);
+  const response = facts && responseTo(event, facts, person, handlerId);
   const isUnanswered = needsAnswer(event) && facts?.acks.of(event.topic, event.id) === undefined;
   const remarks = [
     isUnanswered && escalation,
@@ -133,6 +134,7 @@ function responseTo(
   event: Delivery["event"],
   { acks, person }: MessageFacts,
   recipient: string | undefined,
+  handlerId: string,
 ): Partial<MessageAlert> {
   const { id, level, topic, shownIn = topic } = event;
   const ack = acks.ofIncident(shownIn, id);
@@ -145,13 +147,18 @@ function responseTo(
       ? (acks.lapsed(shownIn, id)?.atMs ?? Infinity) < dataTimeOf(event).ms
       : acks.of(topic, id) === undefined;
   if (hasEnded)
-    return response ? { remark: `the acknowledgement by ${nameOf(who)} has ended` } : {};
+    return response
+      ? { remark: `the ${ack.isSnooze ? "snooze" : "acknowledgement"} by ${nameOf(who)} has ended` }
+      : {};
   // The assignee is notified when the alert returns, although somebody else was asked.
   const isAsked =
     asked !== undefined && (recipient !== who || contactOf(asked.handler)?.who === who);
   if (needsAnswer(event) && isAsked) {
     const note = asked.note === undefined ? "" : `: “${asked.note.replace(/\s+/g, " ")}”`;
-    return { remark: `${nameOf(asked.by ?? who)} asks you to respond${note}`, isRequest: true };
+    const request = isSubstitute(handlerId, asked.handler)
+      ? `asked ${nameOf(contactOf(asked.handler)?.who ?? "")}, who could not be reached`
+      : "asks you to respond";
+    return { remark: `${nameOf(asked.by ?? who)} ${request}${note}`, isRequest: true };
   }
   if (response === undefined) return {};
   return {

@@ -69,8 +69,9 @@ export function BulkActions({ selection, ackActions, health, now, onDone }: Prop
       )}
       {snoozable.length > 0 && (
         <SnoozeButton
-          snooze={(length) => {
-            ackActions.snooze(snoozable, length, alerts);
+          user={ackActions.name}
+          snooze={(...end) => {
+            ackActions.snooze(snoozable, alerts, ...end);
             done();
           }}
         />
