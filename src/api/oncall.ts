@@ -227,6 +227,10 @@ export const RotaSchedule = named("RotaSchedule", {
     ),
   ),
   handoff: optional(Handoff),
+  "may-swap": oneOf(
+    ["any", "own", "none"],
+    "The swaps that you may make. With `own`, you may only take a shift.",
+  ),
 });
 export type RotaSchedule = Static<typeof RotaSchedule>;
 

@@ -30,8 +30,10 @@ const ENDPOINTS: Readonly<Record<ChangeEntry["kind"], readonly EndpointKey[]>> =
   token: ["POST /tokens", "DELETE /tokens/:id"],
 };
 
-/** These save through a transaction, which checks the precondition and records the changes. */
-const TRANSACTIONS: readonly EndpointKey[] = [
+/** These check the precondition themselves. */
+const SELF_CHECKING: readonly EndpointKey[] = [
+  "POST /alerts/silences",
+  "PATCH /alerts/silences/:id",
   "POST /definitions/apply",
   "PATCH /alerts/routes/file",
   "POST /changes/:id/restore",
@@ -41,4 +43,4 @@ export const kindServedBy = (key: EndpointKey): ChangeEntry["kind"] | undefined 
   CHANGE_KINDS.find((kind) => ENDPOINTS[kind].includes(key));
 
 export const acceptsPreconditions = (key: EndpointKey): boolean =>
-  TRANSACTIONS.includes(key) || (kindServedBy(key) !== undefined && !key.startsWith("GET "));
+  SELF_CHECKING.includes(key) || (kindServedBy(key) !== undefined && !key.startsWith("GET "));

@@ -31,6 +31,12 @@ export type UserBody = Static<typeof UserBody>;
 export const Session = named("Session", {
   name: string("The name of the current user. It is empty if nobody is signed in."),
   ...rights,
+  may: list(
+    oneOf(["read", "respond", "team", "api", "config_api", "admin"]),
+    "The kinds of access that the server grants to this session.",
+  ),
+  teams: list(string(), "The teams whose definitions the session may edit without `api`."),
+  "senders-need-token": optional(boolean("True if `[http] auth-enabled` is set.")),
   authentication: boolean("False if the client is anonymous, and `anonymous-access` admits it."),
   operator: optional(
     object({ "needs-admin": boolean("True until the first administrator is created.") }),

@@ -162,8 +162,8 @@ function responseOf(
   );
   const ends = firings.flatMap((one, i) => lastAckChange(one, records[i] ?? []) ?? []);
   const hasEnded = assignee !== undefined && ends.every(({ verb }) => verb !== "acknowledged");
-  const acks = records.flat().filter(({ verb }) => verb === "acknowledged");
-  const isSnooze = acks.length > 0 && acks.every(({ details }) => details.isSnooze);
+  const answers = records.flat().filter(({ verb }) => verb === "acknowledged");
+  const isSnooze = answers.length > 0 && answers.every(({ details }) => details.isSnooze);
   const shown = isSnooze ? text.replace("acknowledged by", "snoozed by") : text;
   const end = hasEnded ? `, but that ${isSnooze ? "snooze" : "acknowledgement"} ended` : "";
   return shown.charAt(0).toUpperCase() + shown.slice(1) + end;

@@ -71,7 +71,12 @@ export function parseLabelMatcher(
 
 /** Splits the text of an input field at the spaces outside of quotes. */
 export function splitTerms(text: string): readonly string[] {
-  return text.match(/(?:"(?:[^"\\]|\\.)*"|"[^"]*"|[^\s"])+|"/gs) ?? [];
+  // `host = web1` is one term, but `host= web1` is an empty value and a word.
+  const tight = text.replace(
+    /"(?:[^"\\]|\\.)*"|(?<=\S)\s+([=!]~|!?=)\s*/gs,
+    (all, operator) => operator ?? all,
+  );
+  return tight.match(/(?:"(?:[^"\\]|\\.)*"|"[^"]*"|[^\s"])+|"/gs) ?? [];
 }
 
 export const stripQuotes = (term: string): string => term.replaceAll('"', "");

@@ -87,6 +87,17 @@ export function isOutsiderOf(rota: string, user: Principal, services: RotaUses):
   return !peopleOf(rota, services).includes(personOf(user, services) ?? "");
 }
 
+/** `own` means that the user can only take a shift, and undo that. */
+export function swapScopeOf(
+  rota: string,
+  user: Principal,
+  services: RotaUses,
+): "any" | "own" | "none" {
+  const person = personOf(user, services);
+  if (!maySwap(user, rota, [person], services)) return "none";
+  return isOutsiderOf(rota, user, services) ? "own" : "any";
+}
+
 /** Like `isOutsiderOf`, for a person who acts through a chat. */
 export function isPersonOutside(rota: string, person: string, services: RotaUses): boolean {
   const rotaTeam = teamOf({ kind: "rota", key: rota }, services);
@@ -110,17 +121,17 @@ function peopleOf(rota: string, { oncall }: RotaUses): readonly string[] {
   return oncall.rotas().find(({ id }) => id === rota)?.people ?? [];
 }
 
-function authorizeSwap(
-  user: Principal,
-  rota: string,
-  admitted: readonly (string | null | undefined)[],
-  services: Uses,
-): void {
-  const team = teamOf({ kind: "rota", key: rota }, services);
-  if (mayRespondFor(user, team)) return;
+type Admitted = readonly (string | null | undefined)[];
+
+function maySwap(user: Principal, rota: string, admitted: Admitted, services: RotaUses): boolean {
+  if (mayRespondFor(user, teamOf({ kind: "rota", key: rota }, services))) return true;
   const person = personOf(user, services);
-  if (person === undefined || !admitted.includes(person) || !isAllowed(user, "respond"))
-    throw notOwner(user, `the rota ${rota}`, team);
+  return person !== undefined && admitted.includes(person) && isAllowed(user, "respond");
+}
+
+function authorizeSwap(user: Principal, rota: string, admitted: Admitted, services: Uses): void {
+  if (!maySwap(user, rota, admitted, services))
+    throw notOwner(user, `the rota ${rota}`, teamOf({ kind: "rota", key: rota }, services));
 }
 
 function notOwner({ name }: Principal, target: string, team: string | undefined): Error {

@@ -4,7 +4,7 @@ import { render } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { AlertsPage } from "./alerts/alerts-page.tsx";
 import { call } from "./api/api.ts";
-import { clearResponseCache, useConnectionState, usePolled } from "./api/polled.ts";
+import { useConnectionState, usePolled } from "./api/polled.ts";
 import { CurrentUser } from "./api/user.ts";
 import { ClusterPage } from "./cluster/cluster-page.tsx";
 import { LazyPage } from "./components/lazy-page.tsx";
@@ -69,7 +69,6 @@ function Pages() {
     refresh();
   };
   const signedIn = (): void => {
-    clearResponseCache();
     refresh();
   };
   if (route.page === "sign-in")

@@ -121,10 +121,10 @@ receivers:
     const site = open(members);
     const send = (member) =>
       site.call(
-        ({ alerts, clock, cluster }) =>
+        ({ alerts, clock, cluster, tasks }) =>
           testReceiver(
             { body: { name: "team: chat" } },
-            { ...cluster, clock, delivery: alerts.reports },
+            { ...cluster, ...tasks, clock, delivery: alerts.reports },
           ),
         member,
       );
@@ -152,19 +152,20 @@ receivers:
 
   test("a failed test of a contact method shows in its rota, which still pages that person", () => {
     const site = open(members);
-    const sendTest = () =>
-      site.call(({ cluster }) => cluster.oncall.tests.sendOne(cluster.oncall.people()[0], 0), 1);
+    const options = { type: "webhook", config: { url: "http://hooks.test/zoe" } };
+    const zoe = { id: "zoe", zone: "UTC", ways: [{ kind: "alertmanager-receiver", options }] };
+    site.call(({ cluster }) => cluster.oncall.savePerson(zoe));
     site.load(
-      "route: {receiver: p}\nreceivers: [{name: p, rota_configs: [{steps: [{people: anna}]}]}]",
+      "route: {receiver: p}\nreceivers: [{name: p, rota_configs: [{steps: [{people: zoe}]}]}]",
     );
-    site.down.add("anna");
-    sendTest();
+    site.down.add("zoe");
+    site.call(({ cluster }) => cluster.oncall.tests.sendOne(zoe, 0), 1);
     site.down.clear();
     restartAll(site.at(20));
-    expect(receiver(site, "p").reason).toMatch(/^anna .*: refused$/);
+    expect(receiver(site, "p").reason).toMatch(/^zoe .*: refused$/);
     site.fire({ alertname: "A" });
     site.sim.run(60_000);
-    expect(site.received.map(({ to }) => to)).toEqual(["anna"]);
+    expect(site.received.filter(({ to }) => to === "zoe")).toHaveLength(1);
     expect(receiver(site, "p").health).toBe("ok");
   });
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { spellDuration } from "#lib/formats/readable.ts";
-import { mergeEdits } from "../../src/ui/oncall/forms/merge-edits.ts";
+import { mergeEdits } from "../../src/ui/changes/merge-edits.ts";
 import { rebase } from "../../src/ui/routes/rebase.ts";
 
 const file = (...routes) => ({

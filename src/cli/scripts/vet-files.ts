@@ -1,9 +1,11 @@
 /** Checks scripts and directories for the errors that the server would report. */
 
 import { statSync } from "node:fs";
+import { parse } from "node:path";
 import type { Udf } from "#api/scripts.ts";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
 import { foreignFormatOf } from "#definitions/foreign-formats.ts";
+import { errorMessage } from "#lib/errors.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript, hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { lintScript } from "#tick/lint/errors.ts";
@@ -96,6 +98,7 @@ async function vetFile(file: ScriptFile, language: TickEnvironment): Promise<Fin
       diagnostics: [{ file: file.name, message: `${file.name}: ${foreign}` }],
       warnings: [],
     };
+  if (file.kind === "script" && /\.ya?ml$/i.test(file.name)) return vetRuleFile(file, language);
   if (diagnostics.length > 0 || file.kind !== "script") return { diagnostics, warnings: [] };
   const { sharedIds } = await import("#daemon/offline/offline.ts");
   // The ID of a template can depend on its vars, so `apply` checks its tasks instead.
@@ -106,9 +109,27 @@ async function vetFile(file: ScriptFile, language: TickEnvironment): Promise<Fin
   return { diagnostics, notes, warnings: await warningsIn(file, language) };
 }
 
+async function vetRuleFile(
+  { name: path, text: content }: Extract<ScriptFile, { kind: "script" }>,
+  language: TickEnvironment,
+): Promise<Findings> {
+  const { ruleTasksOf } = await import("#daemon/offline/offline-rules.ts");
+  try {
+    const { rules, tasks } = ruleTasksOf({ path, stem: parse(path).name, content }, undefined);
+    const warnings = tasks.map(async ({ script: text }, i) =>
+      (await warningsIn({ kind: "script", name: "", text }, language)).map((one) =>
+        one.replace(/^[:\d]*/, `${path}:${rules[i]?.line}:`),
+      ),
+    );
+    return { diagnostics: [], warnings: (await Promise.all(warnings)).flat() };
+  } catch (error) {
+    return { diagnostics: [{ file: path, message: errorMessage(error) }], warnings: [] };
+  }
+}
+
 async function askServer(file: ScriptFile, { api }: CommandContext): Promise<Findings> {
   const nothing: Findings = { diagnostics: [], warnings: [] };
-  if (file.kind !== "script") return nothing;
+  if (file.kind !== "script" || /\.ya?ml$/i.test(file.name)) return nothing;
   const { name, text: script } = file;
   try {
     const request = { body: { script }, query: { queries: true } };

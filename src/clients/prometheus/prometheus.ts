@@ -172,7 +172,10 @@ export async function findQueryError(
   // Servers without that endpoint get a doubtful query for a time at which they have no data.
   if (error !== "" && !BAD_QUERY.test(error) && (await promqlSyntaxError(query)) !== undefined)
     error = await errorOf("query", { query, time: "86400" });
-  return (BAD_QUERY.exec(error) ?? BAD_METRICSQL.exec(error))?.[1];
+  return (BAD_QUERY.exec(error) ?? BAD_METRICSQL.exec(error))?.[1]?.replace(
+    /^(\d+):(\d+): parse error: (.*)/s,
+    "$3, in line $1 of the query at character $2",
+  );
 }
 
 const BAD_QUERY = /^400: bad_data: (?:invalid parameter "query": )?(.+)/s;

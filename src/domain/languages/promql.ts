@@ -4,11 +4,18 @@ import { nearestName } from "#lib/did-you-mean.ts";
 
 /** Returns a description of the first syntax error, or `undefined`. */
 export async function promqlSyntaxError(query: string): Promise<string | undefined> {
+  return (await findPromqlError(query))?.text;
+}
+
+export async function findPromqlError(
+  query: string,
+): Promise<{ readonly at: number; readonly text: string } | undefined> {
   const { parser } = await import("@prometheus-io/lezer-promql");
   const cursor = parser.parse(query).cursor();
   while (!cursor.type.isError) if (!cursor.next()) return undefined;
   const [rest] = /\S.{0,19}/.exec(query.slice(cursor.from)) ?? [];
-  return rest === undefined ? "unexpected end of the query" : `unexpected ${JSON.stringify(rest)}`;
+  const what = rest === undefined ? "end of the query" : JSON.stringify(rest);
+  return { at: cursor.from, text: `unexpected ${what}` };
 }
 
 /** Returns the metrics that a query selects by name, or none if it is not valid PromQL. */

@@ -31,7 +31,7 @@ import { NOBODY } from "#oncall/schedule.ts";
 import { nowAndNext, type Shift, shiftsBetween, withYields } from "#oncall/shifts.ts";
 import { moveAlerts } from "#oncall/takeover.ts";
 import { asViewerOf, teamOf } from "#teams/access.ts";
-import { isOutsiderOf } from "#teams/target-owners.ts";
+import { isOutsiderOf, swapScopeOf } from "#teams/target-owners.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { ONCALL_DAYS_MAX } from "../limits.ts";
 import { optionsFor } from "../middleware/redact.ts";
@@ -60,7 +60,10 @@ export const oncall = [
       const turns = shiftsBetween(service.directory, rota.id, span);
       problems.push(...finder.find(rota, turns, nowMs));
       if (selected.includes(rota))
-        shown.push(rotaJson(service, redacted(user, rota, services), turns, nowMs));
+        shown.push({
+          ...rotaJson(service, redacted(user, rota, services), turns, nowMs),
+          "may-swap": swapScopeOf(rota.id, user, services),
+        });
     }
     const levelGaps = (span.until > nowMs ? service.levelGaps() : [])
       .filter(({ rota }) => wanted === undefined || checked.some(({ id }) => id === rota))
@@ -175,7 +178,7 @@ function rotaJson(
   rota: Rota,
   turns: readonly Shift[],
   nowMs: number,
-): Sent<RotaSchedule> {
+): Omit<Sent<RotaSchedule>, "may-swap"> {
   const { now, next } = nowAndNext(directory, rota.id, nowMs);
   const { count, day, minute, unit } = readHandoffRule(rota.turn);
   return {

@@ -5,8 +5,9 @@
 
 import type { Session } from "#api/users.ts";
 import { personOf } from "#auth/author.ts";
-import { ANONYMOUS_NAME, isIdentified, type Principal } from "#auth/permissions.ts";
+import { ANONYMOUS_NAME, isAllowed, isIdentified, type Principal } from "#auth/permissions.ts";
 import type { OpenedSession } from "#auth/sessions.ts";
+import { teamsOf } from "#teams/access.ts";
 import { ApiError } from "../errors.ts";
 import { checkedLogin, ignoresPasswords } from "../middleware/authenticate.ts";
 import { proxyUser } from "../middleware/forwarded.ts";
@@ -110,6 +111,8 @@ async function closeSessions(
   }
 }
 
+const NEEDS = ["read", "respond", "team", "api", "config_api", "admin"] as const;
+
 function sessionJson(user: Principal, services: Uses): Sent<Session> {
   const { settings, users } = services;
   const { oidc } = settings;
@@ -118,6 +121,10 @@ function sessionJson(user: Principal, services: Uses): Sent<Session> {
     name: authentication ? user.name : "",
     type: user.isAdmin ? "admin" : "normal",
     permissions: user.permissions,
+    // On an unrestricted server, nobody signs in, so there are no users to administer.
+    may: NEEDS.filter((need) => isAllowed(user, need) && (authentication || need !== "admin")),
+    teams: teamsOf(user),
+    "senders-need-token": settings.authEnabled || undefined,
     authentication,
     source: user.external?.source,
     person: isIdentified(user) ? personOf(user, services) : undefined,

@@ -5,6 +5,7 @@ import { ACK_TEXT_MAX } from "#alert/limits.ts";
 import type { Silence as SilenceJson } from "#api/silences.ts";
 import { recentAlerts } from "#apply/advice/effects.ts";
 import { draftOf } from "#apply/definition-bodies.ts";
+import { shortHash } from "#apply/history/entry.ts";
 import { type authorOf, verifiedAuthor } from "#auth/author.ts";
 import { taskTopic } from "#engine/alert-node/task-topics.ts";
 import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
@@ -19,8 +20,9 @@ import { type Silence, silenceStatus } from "#silences/silence.ts";
 import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
 import { ScriptCache } from "#tasks/script-cache.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
+import { checkPreconditions, withTag } from "../middleware/preconditions.ts";
 import { bodyOf } from "../middleware/validate.ts";
-import { link, type Sent } from "../response.ts";
+import { link, plainJsonResponse, type Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
@@ -79,6 +81,7 @@ export const silences = [
       const changedBy = verifiedAuthor(call.user, services) ?? call.body.author ?? "";
       const draft = draftOf({ ...call.body, author: call.body.author || changedBy }, now);
       const { batch, replaces } = call.body;
+      if (replaces) checkPreconditions(call, tagOf(replaces, services));
       const wanted = { ...draft, changedBy, ...(batch && { batch }) };
       const silence = edited(
         await (replaces ? services.silences.replace(replaces, wanted) : definitions.create(wanted)),
@@ -94,12 +97,14 @@ export const silences = [
     const id = call.params.id;
     const silence = services.silences.get(id);
     if (silence === undefined) throw unknown(`unknown silence: "${id}"`);
-    return silenceJson(silence, services.clock.now(), services);
+    const response = plainJsonResponse(silenceJson(silence, services.clock.now(), services));
+    return withTag(response, tagOf(id, services));
   }),
   route(
     "PATCH /alerts/silences/:id",
     async (call, services) => {
       const { silences, selfEnding } = services;
+      checkPreconditions(call, tagOf(call.params.id, services));
       const { by, ids } = changeOf(call, services);
       const { ends } = draftOf({ matchers: [], ends: call.body.ends }, services.clock.now());
       const silence = edited(await silences.extend(call.params.id, ends, by));
@@ -116,6 +121,14 @@ export const silences = [
       edited(edit);
   }),
 ];
+
+/** The entity tag of a silence. An expired one counts as deleted. */
+function tagOf(id: string, { clock, silences }: Services<"silences">): string {
+  const silence = silences.get(id);
+  if (silence === undefined || silenceStatus(silence, clock.now()) === "expired") return "none";
+  const { author, comment, ends, matchers, starts } = silence;
+  return shortHash(JSON.stringify([matchers, starts, ends, author, comment]));
+}
 
 /** Returns who changes which silences. */
 function changeOf(

@@ -67,7 +67,10 @@ export function AlertsPage({ route }: { route: Route }) {
       <StaleWarning polled={polled} />
       <HealthAlerts alerts={data} />
       {isNew && <FirstUse />}
-      {isQuiet && !isNew && <AllClear alerts={data} now={at} pending={pending.total} />}
+      {isQuiet && polled.isCached && <Loading what="alerts" loadError={undefined} />}
+      {isQuiet && !isNew && !polled.isCached && (
+        <AllClear alerts={data} now={at} pending={pending.total} />
+      )}
       <FilterTerms.Provider value={terms}>
         {!isNew && <AlertList alerts={data} now={at} {...{ refresh, route, pending }} />}
       </FilterTerms.Provider>

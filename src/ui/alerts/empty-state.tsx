@@ -63,7 +63,7 @@ export function AllClear({
 }) {
   const { healthAlerts, resolved, tasks, counts, members } = alerts;
   const load = (signal: AbortSignal) => call("GET /alerts/receivers", { signal });
-  const { data } = usePolled("receivers", load, EVERY_MS);
+  const { data, isCached } = usePolled("receivers", load, EVERY_MS);
   const receivers = data?.receivers.filter(({ integrations }) => integrations.length > 0);
   const [latest] = resolved;
   const last =
@@ -71,7 +71,7 @@ export function AllClear({
       ? "No alerts in the last 24 hours."
       : `The last alert was resolved ${formatDuration(now - latest.endedMs)} ago.`;
   const lead = (latest || counts.all.silenced === 0) && <p class="lead">{last}</p>;
-  if (tasks === undefined || receivers === undefined) {
+  if (tasks === undefined || receivers === undefined || isCached) {
     return (
       <section class="now well">
         <h1 class="level-counts">{quietTitle(alerts)}</h1>

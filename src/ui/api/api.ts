@@ -33,7 +33,22 @@ export function nullIfMissing(error: ApiError): null {
 }
 
 /** Aborting a call's signal cancels the request, which lets the server stop its work. */
-export const { call } = createClient(send);
+export const { call } = createClient(sendOnce);
+
+/** The writes in flight, by their content. */
+const writes = new Map<string, Promise<unknown>>();
+
+/** A double tap acts once, because equal writes that overlap share one request. */
+function sendOnce(request: ApiRequest): Promise<unknown> {
+  if (request.method === "GET" || request.signal) return send(request);
+  const key = JSON.stringify(request);
+  const sent = writes.get(key) ?? send(request).finally(() => writes.delete(key));
+  writes.set(key, sent);
+  return sent;
+}
+
+/** The last responses of `usePolled`, so that a page renders immediately when the user returns to it. */
+export const pageCache = new Map<string, unknown>();
 
 /** Returns a page of the history with these fields of its events, or with all if there are none. */
 export async function listHistory<Field extends keyof HistoryEvent>(
@@ -159,7 +174,10 @@ async function send({ method, path, body, headers, signal }: ApiRequest): Promis
     setConnectionState("disconnected");
     throw new ApiError(0, "Kapacitor is not responding");
   }
-  if (!isRead) changedAt = performance.now();
+  if (!isRead) {
+    changedAt = performance.now();
+    pageCache.clear();
+  }
   if (GATEWAY.has(response.status)) {
     setConnectionState("disconnected");
     throw new ApiError(0, "Kapacitor is not responding");

@@ -1,7 +1,7 @@
 /** Hooks that poll the API. */
 
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { ApiError, type ConnectionState, connection } from "./api.ts";
+import { ApiError, type ConnectionState, connection, pageCache } from "./api.ts";
 import { Poller } from "./poller.ts";
 
 export interface Polled<T> {
@@ -11,28 +11,32 @@ export interface Polled<T> {
   readonly loadError: ApiError | undefined;
   /** When `data` was received. */
   readonly at: number;
+  /** True while `data` is from an earlier visit. */
+  readonly isCached: boolean;
   /** Polls immediately. */
   readonly refresh: () => void;
 }
 
 type State<T> = Omit<Polled<T>, "refresh">;
 
-const NOTHING = { data: undefined, loadError: undefined, at: 0 };
+const NOTHING = { data: undefined, loadError: undefined, at: 0, isCached: false };
 
-/** Caches the last responses, so that a page renders immediately when the user returns to it. */
-const cache = new Map<string, State<unknown>>();
+const cache = pageCache as Map<string, State<unknown>>;
 const CACHE_MAX = 50;
 
 function keep(key: string, state: State<unknown>): void {
   cache.delete(key);
-  cache.set(key, state);
+  cache.set(key, { ...state, isCached: true });
   const [oldest] = cache.keys();
   if (cache.size > CACHE_MAX && oldest !== undefined) cache.delete(oldest);
 }
 
-/** Call when the user changes, so that nobody sees another user's data. */
-export function clearResponseCache(): void {
-  cache.clear();
+/** The number of polls that show cached data. The page is dimmed meanwhile. */
+let cachedCount = 0;
+
+function countCached(change: number): void {
+  cachedCount += change;
+  document.body.classList.toggle("cached", cachedCount > 0);
 }
 
 /** The pollers of the current page. */
@@ -67,7 +71,7 @@ export function usePolled<T>(
       load: (signal) => latest.current(signal),
       onResult(result, at) {
         if ("data" in result) {
-          const good = { data: result.data, loadError: undefined, at };
+          const good = { data: result.data, loadError: undefined, at, isCached: false };
           keep(key, good);
           setState({ key, ...good });
           return;
@@ -102,8 +106,13 @@ export function usePolled<T>(
   }, [key, everyMs, inBackground]);
 
   const refresh = useCallback(() => ask.current(), []);
-  const { data, loadError, at } = state.key === key ? state : before();
-  return { data, loadError, at, refresh };
+  const { data, loadError, at, isCached } = state.key === key ? state : before();
+  useEffect(() => {
+    if (!isCached || loadError) return undefined;
+    countCached(1);
+    return () => countCached(-1);
+  }, [isCached && !loadError]);
+  return { data, loadError, at, isCached, refresh };
 }
 
 export function useConnectionState(): ConnectionState {

@@ -13,20 +13,13 @@ export function useUserName(): string {
 }
 
 /** As in the `access` of an endpoint. */
-export type Need = "read" | "respond" | "team" | "api" | "config_api" | "admin";
+export type Need = Session["may"][number];
 
 /** With `team`, membership of that team is enough. */
 export function usePermits(): (need: Need, team?: string) => boolean {
   const user = useContext(CurrentUser);
-  return (need, team = "") => {
-    // On an unrestricted server, nobody signs in, so there are no users to administer.
-    if (need === "admin") return user?.authentication === true && user.type === "admin";
-    if (user === undefined || user.type === "admin" || need === "read") return true;
-    const enough = ["all", need, `team:${team}`, ...(need === "config_api" ? [] : ["api"])];
-    return user.permissions.some(
-      (one) => enough.includes(one) || (need === "team" && one.startsWith("team:")),
-    );
-  };
+  return (need, team = "") =>
+    user === undefined || user.may.includes(need) || user.teams.includes(team);
 }
 
 /** Whether the user may edit this team's definitions or, without a team, all definitions. */
@@ -36,8 +29,7 @@ export function useCanEdit(team = ""): boolean {
 
 /** The teams to which the user is limited. */
 export function useOwnTeams(): readonly string[] {
-  const permissions = useContext(CurrentUser)?.permissions ?? [];
-  return permissions.flatMap((permission) => /^team:(.+)/.exec(permission)?.[1] ?? []);
+  return useContext(CurrentUser)?.teams ?? [];
 }
 
 export function useCanCreate(): boolean {

@@ -1,12 +1,12 @@
 /** The Check-ins page: each periodic job with its schedule, last run and state. */
 
-import { useEffect } from "preact/hooks";
+import { useContext, useEffect } from "preact/hooks";
 import type { CheckInJob } from "#api/alert-sources.ts";
 import { scheduleText, sortJobs } from "#api/check-in-text.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { call, ifUnchanged } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useCanRespond } from "../api/user.ts";
+import { CurrentUser, useCanRespond } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -78,14 +78,18 @@ export function CheckInsPage({ route }: { route: Route }) {
 
 function Instructions({ lead }: { lead: string }) {
   const url = new URL("kapacitor/v1/check-ins/backup", document.baseURI);
+  const token = useContext(CurrentUser)?.["senders-need-token"]
+    ? ' -H "Authorization: Bearer TOKEN"'
+    : "";
   return (
     <>
       <p class="lead">
         {lead}End a cron job with this request, and an alert fires when the job fails or misses a
-        run. Replace <code>backup</code> with the name of the job:
+        run. Replace <code>backup</code> with the name of the job
+        {token && ", and TOKEN with an API token that may post alerts"}:
       </p>
       <Command
-        text={`curl -fsS --retry 30 --retry-delay 10 --retry-connrefused -X POST "${url.origin}${url.pathname}?every=1d&exit=$?"`}
+        text={`curl -fsS --retry 30 --retry-delay 10 --retry-connrefused -X POST${token} "${url.origin}${url.pathname}?every=1d&exit=$?"`}
       />
     </>
   );

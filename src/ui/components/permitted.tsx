@@ -2,12 +2,17 @@
 
 import type { ComponentChildren } from "preact";
 import { type Need, usePermits } from "../api/user.ts";
+import { useTeamOf } from "../teams/team-filter.tsx";
 
 interface Props {
   readonly to: Need;
   /** The team that owns the definition, whose members may edit it too. */
   readonly team?: string | undefined;
   readonly children: ComponentChildren;
+}
+
+export function PermittedToEdit({ task, children }: Pick<Props, "children"> & { task: string }) {
+  return usePermits()("api", useTeamOf("task")(task)) ? children : null;
 }
 
 export function Permitted({ to, team, children }: Props) {

@@ -8,6 +8,7 @@ import type { Task, Vars } from "#api/tasks.ts";
 import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
+import { EditConflict } from "../changes/edit-conflict.tsx";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { download } from "../components/download.ts";
 import { pluralize } from "../components/format.ts";
@@ -18,13 +19,13 @@ import { BacktestPanel } from "./backtest/backtest-panel.tsx";
 import { useSavedCount } from "./backtest/context.ts";
 import { warningsOf } from "./backtest/findings.tsx";
 import { type BacktestRequest, fetchTestCase } from "./backtest/use-backtest.ts";
-import { Conflict } from "./conflict.tsx";
 import { useDiagnostics, useVocabulary, type VetResultWithText } from "./diagnostics.ts";
 import { dropDraft } from "./drafts.ts";
-import { type SavedTask, sourceOf, statusOf } from "./editing.ts";
+import { differences, type SavedTask, sourceOf, statusOf } from "./editing.ts";
 import { EditorHead } from "./editor-head.tsx";
 import { type OpenedForm, openedFormOf } from "./form/opened-form.ts";
 import { PipelineGutter } from "./pipeline-gutter.tsx";
+import { useQueryMarks } from "./query-marks.ts";
 import { QueryPreview } from "./query-preview.tsx";
 import { RuleBar } from "./rule-bar.tsx";
 import { NEW_FILE, ruleFileOf, withRuleFile } from "./rule-file.ts";
@@ -77,13 +78,28 @@ export function EditorPage({ route }: { route: Route }) {
       </p>
     );
   }
-  return <Editor key={key} task={task ?? undefined} refresh={reload} />;
+  return (
+    <Editor
+      key={key}
+      task={task ?? undefined}
+      refresh={reload}
+      isDeleted={loadError?.status === 404}
+    />
+  );
 }
 
 const NO_VARS: Vars = {};
 const NO_DIAGNOSTICS: readonly Diagnostic[] = [];
 
-function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void }) {
+function Editor({
+  task,
+  refresh,
+  isDeleted,
+}: {
+  task: Task | undefined;
+  refresh: () => void;
+  isDeleted: boolean;
+}) {
   const script = useRef<ScriptText>(null);
   const editing = useEditing(task, (text) => script.current?.replace(text));
   const { opened, text, vars, isChanged, conflicting, team, setTeam } = editing;
@@ -141,7 +157,22 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
         }
       />
       <ErrorMessage text={errorText} />
-      {conflicting !== undefined && <Conflict conflicting={conflicting} editing={editing} />}
+      {isDeleted && (
+        <ErrorMessage text="Someone else deleted this rule. Copy your text if you still need it." />
+      )}
+      {conflicting !== undefined && (
+        <EditConflict
+          // The IDs of a rule file's tasks begin with its name.
+          subject={{
+            kind: "task",
+            name: conflicting.ruleFile ? conflicting.id.replace(/\..*/, ".*") : conflicting.id,
+          }}
+          lines={differences(conflicting, editing)}
+          discard={editing.adoptSavedVersion}
+          keep={editing.keepMine}
+          keepLabel="Keep my changes"
+        />
+      )}
       {isSaving && (
         <SaveForm
           {...{ team, setTeam }}
@@ -243,6 +274,7 @@ interface WorkProps {
 /** The script editor with the pipeline gutter beside it. */
 function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
   const words = useVocabulary();
+  const marks = useQueryMarks(vetResult);
   const [layout, setLayout] = useState<LineLayout>();
   const { text, opened } = editing;
   return (
@@ -251,7 +283,7 @@ function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
       <ScriptEditor
         text={text}
         words={isRuleFileText(text) ? undefined : words}
-        diagnostics={vetResult?.faults ?? NO_DIAGNOSTICS}
+        diagnostics={vetResult?.faults.length ? vetResult.faults : marks}
         isFixed={(opened?.["template-id"] ?? "") !== ""}
         onLayout={setLayout}
         onReady={(ready) => {

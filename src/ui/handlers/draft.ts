@@ -7,7 +7,7 @@ import { type Kind, optionText, readOption, typeLabel } from "./kinds.ts";
 /** The text of each option's input, by option name. */
 export type OptionInputs = Readonly<Record<string, string>>;
 
-export function inputsOf({ options }: Definition): OptionInputs {
+export function inputsOf({ options }: Pick<Definition, "options">): OptionInputs {
   return Object.fromEntries(
     Object.entries(options ?? {}).map(([name, value]) => [name, optionText(value)]),
   );

@@ -3,8 +3,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Night } from "#api/oncall-report.ts";
 import { kindName } from "#domain/service-names.ts";
-import { type ApiError, call } from "../api/api.ts";
-import { useConflict } from "../changes/use-conflict.tsx";
+import { call } from "../api/api.ts";
+import { useForm } from "../changes/use-form.tsx";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { Dropdown, FormError, InputField } from "../components/form.tsx";
@@ -36,8 +36,30 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
   useRestoreFocus();
   const isNew = from.id === "";
   const [kinds, setKinds] = useState<readonly Kind[]>([]);
-  const [draft, setDraft] = useState(from);
-  const [typed, setTyped] = useState(() => inputsOf(from));
+  const {
+    change,
+    draft: { typed, ...draft },
+    errorText: saveError,
+    saving,
+  } = useForm({
+    subject: { kind: "handler", name: `${from.topic}/${from.id}` },
+    saved: isNew ? undefined : from,
+    read: () =>
+      call("GET /alerts/topics/:topic/handlers/:id", {
+        params: { topic: from.topic, id: from.id },
+      }),
+    draftOf: (one: Omit<Definition, "topic"> = from) => ({
+      ...one,
+      topic: from.topic,
+      typed: inputsOf(one),
+    }),
+    fieldsOf: (one) =>
+      Object.fromEntries(["id", ...SAVED_KEYS].map((key) => [key, Reflect.get(one, key)])) as Omit<
+        Definition,
+        "topic"
+      >,
+  });
+  const isTested = useRef(false);
   const { hasRoutes, isRouted } = useRoutedTopics();
   const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
@@ -52,35 +74,29 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
     kind,
     typed,
   );
-  const { conflict, guard } = useConflict<Omit<Definition, "topic">>(
-    { kind: "handler", name: `${from.topic}/${from.id}` },
-    isNew ? undefined : from,
-    SAVED_KEYS,
-  );
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
-    if ("errorText" in definition) return setErrorText(definition.errorText);
-    const params = { topic: definition.topic, id: from.id };
-    try {
-      const read = () => call("GET /alerts/topics/:topic/handlers/:id", { params });
-      const key = isNew
-        ? "POST /alerts/topics/:topic/handlers"
-        : "PUT /alerts/topics/:topic/handlers/:id";
-      await guard(read, definition, (headers) =>
-        editHandler((query) => call(key, { params, query, headers, body: definition })),
-      );
-      onDone(event.submitter?.getAttribute("name") === "test" ? definition : undefined);
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-    }
-  };
+  const { topic, ...wanted } = "errorText" in definition ? draft : definition;
+  const { conflict, submit } = saving(wanted, async (merged, headers, current) => {
+    if ("errorText" in definition) throw new Error(definition.errorText);
+    const [params, body] = [
+      { topic, id: from.id },
+      { topic, ...merged },
+    ];
+    const key = current
+      ? "PUT /alerts/topics/:topic/handlers/:id"
+      : "POST /alerts/topics/:topic/handlers";
+    await editHandler((query) => call(key, { params, query, headers, body }));
+    onDone(isTested.current ? body : undefined);
+  });
   // The options cannot be parsed until the kind's schema has loaded.
   const isIncomplete = kind === undefined || draft.topic.trim() === "";
   return (
     <form
       class="silence handler"
       ref={form}
-      onSubmit={submit}
+      onSubmit={(event) => {
+        isTested.current = event.submitter?.getAttribute("name") === "test";
+        submit(event);
+      }}
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
       {!isNew && (
@@ -88,15 +104,12 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
           Edit <b>{escapeHidden(draft.id)}</b> of the topic {escapeHidden(draft.topic)}
         </p>
       )}
-      <CommonFields
-        {...{ draft, kinds, topics, isNew }}
-        change={(more) => setDraft({ ...draft, ...more })}
-      />
+      <CommonFields {...{ change, draft, kinds, topics, isNew }} />
       {kind !== undefined && (
         <Options
           kind={kind}
           typed={typed}
-          onType={(name, text) => setTyped({ ...typed, [name]: text })}
+          onType={(name, text) => change({ typed: { ...typed, [name]: text } })}
         />
       )}
       {kind !== undefined && !("errorText" in definition) && (
@@ -112,7 +125,7 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
         </p>
       )}
       {conflict}
-      <FormError prefix="Could not save the handler" text={errorText} />
+      <FormError prefix="Could not save the handler" text={saveError || errorText} />
       <div class="go">
         <button type="submit" class="primary" disabled={isIncomplete}>
           {isNew ? "Create handler" : "Save"}

@@ -1,10 +1,10 @@
 /** The form that configures a service on all members and sends a test. */
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { kindName } from "#domain/service-names.ts";
-import type { ApiError } from "../api/api.ts";
 import { call, warn, warning } from "../api/api.ts";
-import { useConflict } from "../changes/use-conflict.tsx";
+import { usePolled } from "../api/polled.ts";
+import { useForm } from "../changes/use-form.tsx";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormError } from "../components/form.tsx";
@@ -38,44 +38,54 @@ interface Saved {
   readonly failed: readonly MemberFailure[];
   /** The server's warning, which names the members that do not have the change. */
   readonly unreached: string;
-  /** The test's error. Empty on success, and undefined while the test is running. */
-  readonly test?: string;
+  /** See `testService`. It is undefined while the test is running. */
+  readonly test?: string | null;
 }
 
 export function ServiceForm({ name, elementName, onClose, isInDialog = false }: Props) {
   useRestoreFocus();
-  const [element, setElement] = useState<ConfigElement>();
-  const [typed, setTyped] = useState<ReadonlyMap<Setting, string>>(new Map());
-  const [errorText, setErrorText] = useState("");
+  const load = () => loadService(name, elementName);
+  const {
+    data: element,
+    loadError,
+    refresh,
+  } = usePolled(`service ${name} ${elementName}`, load, 10_000);
+  const {
+    change,
+    draft: { typed },
+    errorText,
+    saving,
+  } = useForm({
+    subject: { kind: "override", name: `${name}*` },
+    saved: element,
+    read: async (one: ConfigElement): Promise<ConfigElement> => {
+      const params = { section: one.section, element: one.name };
+      const current = await call("GET /config/:section/:element", { params });
+      // The entity tag belongs to the response object.
+      return Object.assign(current, { ...one, options: current.options });
+    },
+    draftOf: () => ({ typed: new Map<Setting, string>() }),
+    fieldsOf: ({ options }) => options,
+  });
   const [saved, setSaved] = useState<Saved>();
   const form = useRef<HTMLFormElement>(null);
-  useEffect(() => {
-    loadService(name, elementName).then(setElement, ({ message }: Error) => setErrorText(message));
-  }, [name, elementName]);
-  useInitialFocus(() => form.current?.querySelector<HTMLElement>(".options input"), [element]);
-  const subject = { kind: "override", name: `${name}*` } as const;
-  const { conflict, guard } = useConflict<Pick<ConfigElement, "options">>(subject, element, [
-    "options",
-  ]);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (element === undefined) return;
-    setErrorText("");
+  useInitialFocus(() => form.current?.querySelector<HTMLElement>(".options input"), [!element]);
+  const edits = [...typed].map(([one, text]) => [one.name, one.isSecret || text]);
+  const wanted = { ...element?.options, ...Object.fromEntries(edits) };
+  const { conflict, submit } = saving(wanted, async (_, headers) => {
+    if (element === undefined) return undefined;
     setSaved(undefined);
-    try {
-      const params = { section: element.section, element: element.name };
-      const read = () => call("GET /config/:section/:element", { params });
-      warn("");
-      const failed = await guard(read, {}, (headers) => saveService(element, typed, headers));
-      const unreached = warning.text;
-      // A modal dialog covers the page's banner, so the form shows the warning.
-      warn("");
-      setSaved({ failed, unreached });
-      setSaved({ failed, unreached, test: await testService(name) });
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-    }
-  };
+    warn("");
+    const failed = await saveService(element, typed, headers);
+    const unreached = warning.text;
+    // A modal dialog covers the page's banner, so the form shows the warning.
+    warn("");
+    setSaved({ failed, unreached });
+    const stored = await load();
+    refresh();
+    setSaved({ failed, unreached, test: await testService(stored) });
+    return stored;
+  });
   // The credentials are what a new user has to enter.
   const settings = (element === undefined ? [] : settingsOf(element)).toSorted(
     (a, b) => Number(b.isSecret) - Number(a.isSecret),
@@ -87,7 +97,9 @@ export function ServiceForm({ name, elementName, onClose, isInDialog = false }: 
           key={setting.name}
           setting={setting}
           typed={typedFor(typed, setting)}
-          onType={(text) => setTyped(new Map([...withoutNamed(typed, setting), [setting, text]]))}
+          onType={(text) =>
+            change({ typed: new Map([...withoutNamed(typed, setting), [setting, text]]) })
+          }
         />
       ))}
     </div>
@@ -118,7 +130,10 @@ export function ServiceForm({ name, elementName, onClose, isInDialog = false }: 
         </details>
       )}
       {conflict}
-      <FormError prefix="Could not save the settings" text={errorText} />
+      <FormError
+        prefix="Could not save the settings"
+        text={errorText || (loadError?.message ?? "")}
+      />
       {saved !== undefined && <Outcome {...{ name, isInDialog }} {...saved} />}
       <div class="go">
         <button type="submit" class="primary" disabled={element === undefined}>
@@ -169,7 +184,13 @@ function Outcome({ name, isInDialog, failed, unreached, test }: Saved & Omit<Pro
           )}
         </p>
       )}
-      {test !== undefined && test !== "" && (
+      {test === null && (
+        <p class="aside">
+          No test was sent, because there is no default topic. Test a contact method or a handler
+          instead.
+        </p>
+      )}
+      {test && (
         <p class="error-message">
           <StatusIcon name="failure" />
           <span>

@@ -71,8 +71,12 @@ export async function saveService(
   return response?.failed ?? [];
 }
 
-/** Sends a test from this member. Returns the error, or an empty string on success. */
-export async function testService(name: string): Promise<string> {
+/** Sends a test from this member. Returns the error, an empty string on success, or `null` if there is no default address. */
+export async function testService({
+  options,
+  section: name,
+}: ConfigElement): Promise<string | null> {
+  if (name === "ntfy" && !options["topic"]) return null;
   const { success, message } = await call("POST /service-tests/:name", {
     params: { name },
     body: {},

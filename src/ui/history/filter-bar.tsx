@@ -1,6 +1,6 @@
 /** The filter and time range controls of the History page. */
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { FilterHint } from "../components/filter-hint.tsx";
 import { formatTimeField } from "../components/format.ts";
 import { useNight } from "../components/night.tsx";
@@ -19,6 +19,7 @@ export function HistoryFilterBar({ route, span, now }: Props) {
   const change = (words: Readonly<Record<string, string>>): void => updateRoute(route, words);
   const filter = route.query.get("q") ?? "";
   const [typed, setTyped] = useState(filter);
+  useEffect(() => setTyped(filter), [filter]);
   const isOther = span.name === "other";
   const moment = (name: "from" | "to", at: number) => (
     <label>

@@ -5,7 +5,7 @@ import { MINUTE_MS } from "#lib/time-units.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { Permitted } from "../components/permitted.tsx";
+import { PermittedToEdit } from "../components/permitted.tsx";
 import { Lanes } from "./lanes.tsx";
 import type { Subject } from "./subject.ts";
 import { loadValues, type Values } from "./values.tsx";
@@ -52,13 +52,13 @@ export function Chart({ subject, alert, task, now }: Props) {
         )}
       </Lanes>
       {values === undefined && alert && task !== "" && (
-        <Permitted to="team">
+        <PermittedToEdit task={task}>
           <ShowChartButton
             task={task}
             ask={() => loadValues(task, alert, range)}
             onFound={setValues}
           />
-        </Permitted>
+        </PermittedToEdit>
       )}
     </div>
   );

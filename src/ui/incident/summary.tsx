@@ -10,7 +10,7 @@ import { LabelChip } from "../components/label-chip.tsx";
 import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { LevelTimeline } from "../components/level-timeline.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
-import { Permitted } from "../components/permitted.tsx";
+import { PermittedToEdit } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
@@ -54,11 +54,11 @@ export function Summary({
           </a>
         ))}
         {task !== "" && (
-          <Permitted to="team">
+          <PermittedToEdit task={task}>
             <a class="link" href={linkTo("editor", { id: task })}>
               Edit rule
             </a>
-          </Permitted>
+          </PermittedToEdit>
         )}
       </p>
       {children}

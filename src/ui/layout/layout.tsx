@@ -5,7 +5,7 @@ import { useRef } from "preact/hooks";
 import type { Cluster } from "#api/cluster.ts";
 import type { Session } from "#api/users.ts";
 import { call } from "../api/api.ts";
-import { clearResponseCache, useConnectionState, usePolled } from "../api/polled.ts";
+import { useConnectionState, usePolled } from "../api/polled.ts";
 import { useCanRespond, usePermits } from "../api/user.ts";
 import { formatZone, pluralize } from "../components/format.ts";
 import { linkTo } from "../components/route.ts";
@@ -320,7 +320,6 @@ function OwnLinks({ user }: { user: Session }) {
 function UserMenu({ user, onSignOut }: { user: Session; onSignOut: () => void }) {
   const leave = async (): Promise<void> => {
     await call("DELETE /sessions");
-    clearResponseCache();
     onSignOut();
   };
   const permissions =

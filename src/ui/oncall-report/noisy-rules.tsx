@@ -5,7 +5,7 @@ import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { formatCount, formatTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { Permitted } from "../components/permitted.tsx";
+import { PermittedToEdit } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
 import { keepDraft } from "../editor/drafts.ts";
 
@@ -58,7 +58,7 @@ export function NoisyRules({
             {change?.edit == null ? (
               <span />
             ) : (
-              <Permitted to="team">
+              <PermittedToEdit task={task}>
                 <button
                   type="button"
                   class="act"
@@ -70,7 +70,7 @@ export function NoisyRules({
                 >
                   Open in editor
                 </button>
-              </Permitted>
+              </PermittedToEdit>
             )}
           </li>
         ))}

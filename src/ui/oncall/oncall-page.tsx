@@ -34,7 +34,6 @@ import type { OnCall, Schedule } from "./schedule.ts";
 import { loadOnCall } from "./schedule.ts";
 import { PersonPicker, type Self, useSelf } from "./self.tsx";
 import { SwapRequests } from "./swap-requests.tsx";
-import { useSwapScope } from "./use-swap-scope.ts";
 import { DayHeads } from "./weeks.tsx";
 import { browserZone, dateIn, dayName, longTime, zoneCity } from "./zone.ts";
 
@@ -140,9 +139,8 @@ function Rotas({ data, calendar, route, refresh }: Props) {
         );
   const canEdit = useCanCreate();
   const canPage = useCanRespond();
-  const scopeOf = useSwapScope();
   const canSwap = (rota: string): boolean =>
-    rotas.some((one) => one.id === rota && scopeOf(one) !== "none");
+    rotas.some((one) => one.id === rota && one["may-swap"] !== "none");
   const [isPaging, setPaging] = useState(false);
   /** The URL can select a shift whose swap form is opened. */
   const [opened, open] = useState<Opened | undefined>(() => {
@@ -216,7 +214,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           {listed.map((rota) => (
             <RotaRow
               key={rota.id}
-              {...{ rota, rotas, people, calendar, self, scopeOf, opened }}
+              {...{ rota, rotas, people, calendar, self, opened }}
               open={(next) => {
                 setMade(undefined);
                 open(next);

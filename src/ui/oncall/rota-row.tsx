@@ -11,7 +11,6 @@ import type { Schedule } from "./schedule.ts";
 import { nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
 import { SwapForm } from "./swap-form.tsx";
-import type { SwapScope } from "./use-swap-scope.ts";
 import { Weeks } from "./weeks.tsx";
 import { browserZone, longTime, shortTime, zoneCity } from "./zone.ts";
 
@@ -28,7 +27,6 @@ interface Props {
   readonly people: readonly Person[];
   readonly calendar: Calendar;
   readonly self: Self;
-  readonly scopeOf: (rota: Schedule) => SwapScope;
   readonly opened: Opened | undefined;
   readonly open: (opened: Opened | undefined) => void;
   /** The swap that was just created. */
@@ -38,7 +36,7 @@ interface Props {
 }
 
 export function RotaRow(props: Props) {
-  const { rota, rotas, people, calendar, self, scopeOf, opened, open, made } = props;
+  const { rota, rotas, people, calendar, self, opened, open, made } = props;
   const { id, now, next } = rota;
   const { zone } = calendar;
   const bars = useMemo(() => barsOf(rota), [rota]);
@@ -54,7 +52,7 @@ export function RotaRow(props: Props) {
   // A shift can come from the off-hours rota, which may belong to another team.
   const rotaOf = (bar: Bar | undefined): Schedule =>
     rotas.find((one) => one.id === bar?.rota) ?? rota;
-  const canSwap = (bar: Bar | undefined): boolean => scopeOf(rotaOf(bar)) !== "none";
+  const canSwap = (bar: Bar | undefined): boolean => rotaOf(bar)["may-swap"] !== "none";
   const isMine = now.who !== "" && now.who === self.person?.id;
   const inZone = zone === browserZone() ? "" : ` ${zoneCity(zone)} time`;
   // Beyond six days, a weekday would be ambiguous.
@@ -94,7 +92,7 @@ export function RotaRow(props: Props) {
         <SwapForm
           key={`${chosen.rota} ${chosen.from}`}
           rota={rotaOf(chosen)}
-          isOwnOnly={scopeOf(rotaOf(chosen)) === "own"}
+          isOwnOnly={rotaOf(chosen)["may-swap"] === "own"}
           bar={chosen}
           {...{ calendar, people, self }}
           onCancel={() => open(undefined)}
@@ -141,7 +139,7 @@ export function RotaRow(props: Props) {
               {isMine ? "You stay" : `${escapeHidden(nameOrNobody(people, now.who))} stays`} on call
               until <Name>{nameOf(people, swap.who)}</Name> accepts.
             </span>
-            {scopeOf(rota) === "any" && (
+            {rota["may-swap"] === "any" && (
               <button type="button" class="link" onClick={() => props.onUndo(swap.id)}>
                 Cancel request
               </button>

@@ -21,7 +21,7 @@ interface Props {
 
 export function ContactMethodForm({ method, kind, change, close, onServiceChange }: Props) {
   const [typed, setTyped] = useState<OptionInputs>(() =>
-    inputsOf({ topic: "", id: "", kind: method.kind, options: method.options ?? {} }),
+    inputsOf({ options: method.options ?? {} }),
   );
   const [errorText, setErrorText] = useState("");
   const [address] = useState(() => addressFieldOf(method, kind));

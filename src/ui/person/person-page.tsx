@@ -7,6 +7,7 @@ import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanCreate, useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
+import { useForm } from "../changes/use-form.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { InputField } from "../components/form.tsx";
@@ -17,17 +18,15 @@ import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
 import { beginOf, calendarOf, endOf } from "../oncall/calendar.ts";
-import { EditConflict } from "../oncall/forms/edit-conflict.tsx";
-import { FieldError } from "../oncall/forms/field-error.tsx";
+import { FieldError, parseValidationError } from "../oncall/forms/field-error.tsx";
+import { PEOPLE } from "../oncall/forms/stores.ts";
 import { useOwner } from "../oncall/forms/use-owner.ts";
-import { PEOPLE, useSaving } from "../oncall/forms/use-saving.ts";
 import { Avatar } from "../oncall/legend.tsx";
 import { PageForm } from "../oncall/page-form.tsx";
 import { Problems } from "../oncall/problems.tsx";
 import type { OnCall } from "../oncall/schedule.ts";
 import { loadOnCall } from "../oncall/schedule.ts";
 import { useSelf } from "../oncall/self.tsx";
-import { useSwapScope } from "../oncall/use-swap-scope.ts";
 import { browserZone, clockIn, formatEnd, zoneCity } from "../oncall/zone.ts";
 import { optionOf, useOnCallHandlers } from "../rota/referring-handlers.tsx";
 import { ZoneField } from "../rota/rota-form.tsx";
@@ -109,9 +108,8 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
   const isSelfService = !canEdit && canRespond && userName === wanted;
   const canSave = canEdit || isSelfService;
   const canEditAll = useCanEdit();
-  const scopeOf = useSwapScope();
   const canSwap = (rota: string): boolean =>
-    data.rotas.some((one) => one.id === rota && scopeOf(one) === "any");
+    data.rotas.some((one) => one.id === rota && one["may-swap"] === "any");
   const self = useSelf(data.people);
   const isOwn =
     userName === "" ? canEditAll && self.person?.id === wanted : canRespond && userName === wanted;
@@ -119,15 +117,16 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     saved ? undefined : { password: "", rotas: [] },
   );
   const [isRemoving, setRemoving] = useState(false);
-  /** The version that the edit started from, for detecting conflicts. */
-  const [base, setBase] = useState(saved);
-  const [draft, setDraft] = useState(() => draftOf(saved, wanted));
+  const form = useForm({
+    subject: { kind: "person", name: wanted },
+    saved,
+    read: ({ id }) => store.read(id),
+    draftOf: (one) => draftOf(one, wanted),
+    fieldsOf: (one: Person) => one,
+  });
+  const { base, draft } = form;
   const [isSaved, setDone] = useState(false);
   const { errorText, runAction } = useActionRunner(refresh);
-  const begin = (from: Person): void => {
-    setBase(from);
-    setDraft(draftOf(from));
-  };
   const save = async (person: Person, headers?: Preconditions): Promise<Person> => {
     const { id, away, ways } = person;
     const methods = JSON.stringify(ways) === JSON.stringify(base?.ways) ? {} : { methods: ways };
@@ -141,27 +140,28 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
         await changeRotation(rota, (people) => [...new Set([...people, id])]);
     } catch (error) {
       // The next attempt edits the person and the user that now exist.
-      begin(made);
+      form.adopt(made);
       setJoining({ ...joining, password: "" });
       throw error;
     }
     return made;
   };
-  const saving = useSaving({ ...store, save }, (made) => {
+  const definition = definitionOf(draft);
+  const { conflict, submit } = form.saving(definition, async (person, headers) => {
+    const made = await save(person, headers);
     setJoining(undefined);
     onCreated(made);
     refresh();
     // A new person gets a new URL, which remounts the form.
     if (made.id !== wanted) location.hash = linkTo("person", { id: made.id });
-    else begin(made);
     setDone(true);
+    return made;
   });
-  const { validationError } = saving;
+  const validationError = form.errorText === "" ? undefined : parseValidationError(form.errorText);
   const change = (more: Partial<Draft>): void => {
     setDone(false);
-    setDraft({ ...draft, ...more });
+    form.change(more);
   };
-  const definition = definitionOf(draft);
   const isChanged = joining !== undefined || JSON.stringify(definition) !== JSON.stringify(base);
   const id = base?.id ?? "";
   const tests = useTests(id, isSelfService);
@@ -181,18 +181,13 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     test: (method: Draft["ways"][number]) => tests.send(method, draft.ways.indexOf(method)),
   };
   const saveButton = (
-    <button type="submit" class="primary" disabled={draft.id === "" || !isChanged || saving.isBusy}>
+    <button type="submit" class="primary" disabled={draft.id === "" || !isChanged || form.isBusy}>
       Save
     </button>
   );
 
   return (
-    <form
-      onSubmit={(event) => {
-        event.preventDefault();
-        void saving.save(definition, base);
-      }}
-    >
+    <form onSubmit={submit}>
       <div class="heading">
         <h1>
           {base === undefined ? (
@@ -241,18 +236,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
       <ErrorMessage text={errorText} />
       {isRemoving && base && <Removal person={base} close={() => setRemoving(false)} />}
       <FieldError validationError={validationError} of={["", "id", "password", "people"]} />
-      {saving.conflicting !== undefined && (
-        <EditConflict
-          kind="person"
-          conflicting={saving.conflicting}
-          isNew={base === undefined}
-          take={() => {
-            if (saving.conflicting !== undefined) begin(saving.conflicting);
-            saving.dismissConflict();
-          }}
-          keep={() => saving.save(definition, base, true)}
-        />
-      )}
+      {conflict}
       <Problems people={data.people} problems={problems} zone={browserZone()} />
       <NotificationTimeline ways={draft.ways} tests={tests.of} nextMs={useNextMs(data, id)} />
       <fieldset class="whole narrow" disabled={!canEdit} hidden={isSelfService}>

@@ -3,10 +3,11 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Rota } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
-import { clearResponseCache, usePolled } from "../api/polled.ts";
+import { usePolled } from "../api/polled.ts";
 import { useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
 import { ChangesLink } from "../changes/change-line.tsx";
 import { ifAsShown } from "../changes/if-as-shown.ts";
+import { useForm } from "../changes/use-form.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { InputField } from "../components/form.tsx";
@@ -18,10 +19,9 @@ import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
 import { beginOf, calendarOf, endOf } from "../oncall/calendar.ts";
-import { EditConflict } from "../oncall/forms/edit-conflict.tsx";
-import { FieldError } from "../oncall/forms/field-error.tsx";
+import { FieldError, parseValidationError } from "../oncall/forms/field-error.tsx";
+import { ROTAS } from "../oncall/forms/stores.ts";
 import { useOwner } from "../oncall/forms/use-owner.ts";
-import { ROTAS, useSaving } from "../oncall/forms/use-saving.ts";
 import { yamlText } from "../oncall/forms/yaml-text.ts";
 import type { OnCall, Schedule } from "../oncall/schedule.ts";
 import { loadOnCall, readRotas } from "../oncall/schedule.ts";
@@ -95,14 +95,22 @@ interface Props {
   readonly refresh: () => void;
 }
 
+type Edited = Rota & { readonly handoff?: Schedule["handoff"] | undefined };
+
 function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Props) {
   const { canEdit, setTeam, store, team } = useOwner(ROTAS, saved?.id);
   const canEditAll = useCanEdit();
   const [canRespond, userName] = [useCanRespond(), useUserName()];
   const isResponder = canRespond && people.some((one) => one.id === userName);
-  /** The version that the edit started from, for detecting conflicts. */
-  const [base, setBase] = useState(() => saved && plain(saved));
-  const [draft, setDraft] = useState(() => draftOf(saved, saved?.handoff));
+  const form = useForm({
+    subject: { kind: "rota", name: saved?.id ?? "" },
+    saved: saved as Edited | undefined,
+    read: async ({ id }): Promise<Edited> =>
+      Object.assign(await store.read(id), { handoff: (await loadRota(id))?.handoff }),
+    draftOf: (one) => draftOf(one, one?.handoff),
+    fieldsOf: (one: Edited) => plain(one),
+  });
+  const [base, { draft }] = [form.base && plain(form.base), form];
   const [isSaved, setDone] = useState(false);
   const [isTesting, setTesting] = useState(false);
   const calendar = useMemo(() => calendarOf(browserZone(), at), [at]);
@@ -110,32 +118,24 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
   const preview = usePreview(definition, calendar, canEdit);
   const turns = canEdit ? preview.turns : saved?.turns;
   const { errorText, runAction } = useActionRunner(refresh);
-  const begin = (from: Schedule | undefined): void => {
-    setBase(from && plain(from));
-    setDraft(draftOf(from, from?.handoff));
-  };
-  const withSaved = (id: string, use: (rota: Schedule | undefined) => void): void =>
-    void runAction(`Could not load ${id}`, async () => use(await loadRota(id)));
-  const saving = useSaving(store, ({ id }) =>
-    withSaved(id, (made) => {
-      onCreated(made);
-      // A new rota gets a new URL, which remounts the form.
-      if (base === undefined) location.hash = linkTo("rota", { id });
-      else begin(made);
-      setDone(true);
-    }),
-  );
-  const validationError = saving.validationError ?? preview.validationError;
+  const { conflict, submit } = form.saving(definition, async (rota, headers) => {
+    const made = await loadRota((await store.save(rota, headers)).id);
+    onCreated(made);
+    refresh();
+    // A new rota gets a new URL, which remounts the form.
+    if (base === undefined) location.hash = linkTo("rota", { id: rota.id });
+    setDone(true);
+    return made;
+  });
+  const validationError = form.errorText
+    ? parseValidationError(form.errorText)
+    : preview.validationError;
   const change = (more: Partial<Draft>): void => {
     setDone(false);
-    setDraft(edited(draft, more));
+    form.change(edited(draft, more));
   };
   const isChanged = JSON.stringify(definition) !== JSON.stringify(base);
   const isIncomplete = definition.id === "" || definition.people.length === 0;
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    void saving.save(definition, base);
-  };
   const id = base?.id ?? "";
   return (
     <form onSubmit={submit}>
@@ -183,8 +183,6 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
                 onConfirm={() =>
                   runAction(`Could not delete ${id}`, async () => {
                     await store.remove(id, await ifAsShown(base, () => store.read(id), plain));
-                    // The cached schedule still has the rota.
-                    clearResponseCache();
                     location.hash = "#oncall";
                   })
                 }
@@ -193,7 +191,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
             <button
               type="submit"
               class="primary"
-              disabled={isIncomplete || !isChanged || saving.isBusy}
+              disabled={isIncomplete || !isChanged || form.isBusy}
             >
               Save
             </button>
@@ -205,18 +203,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
         <TestNotifications rota={id} people={people} close={() => setTesting(false)} />
       )}
       <FieldError validationError={validationError} of={["", "id"]} />
-      {saving.conflicting !== undefined && (
-        <EditConflict
-          kind="rota"
-          conflicting={saving.conflicting}
-          isNew={base === undefined}
-          take={() => {
-            if (saving.conflicting !== undefined) withSaved(saving.conflicting.id, begin);
-            saving.dismissConflict();
-          }}
-          keep={() => saving.save(definition, base, true)}
-        />
-      )}
+      {conflict}
       <fieldset class="whole" disabled={!canEdit}>
         <RotaFields {...{ draft, change, people, rotas, validationError, canEditAll }} />
       </fieldset>

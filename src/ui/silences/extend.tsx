@@ -2,6 +2,7 @@
 
 import { useRef, useState } from "preact/hooks";
 import { type ApiError, call } from "../api/api.ts";
+import { ifAsShown } from "../changes/if-as-shown.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormButtons, FormError } from "../components/form.tsx";
 import { formatFutureTime } from "../components/format.ts";
@@ -32,8 +33,11 @@ export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
     event.preventDefault();
     onSend(true);
     try {
+      const params = { id: silence.id };
+      const read = () => call("GET /alerts/silences/:id", { params });
       await call("PATCH /alerts/silences/:id", {
-        params: { id: silence.id },
+        params,
+        headers: await ifAsShown(silence, read, (one) => one.ends),
         query: { batch: true },
         body: { ends: new Date(end).toISOString(), ...(isFixed && { "end-with-alerts": false }) },
       });

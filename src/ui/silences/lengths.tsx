@@ -9,11 +9,12 @@ interface Props {
   readonly legend: string;
   /** The time from which durations are measured. */
   readonly begin: number;
+  readonly earliest?: number;
   readonly chosen: Length;
   readonly choose: (length: Length) => void;
 }
 
-export function Lengths({ legend, begin, chosen, choose }: Props) {
+export function Lengths({ legend, begin, earliest = 0, chosen, choose }: Props) {
   const isOther = !LENGTHS.includes(chosen);
   return (
     <>
@@ -35,6 +36,9 @@ export function Lengths({ legend, begin, chosen, choose }: Props) {
               choose(endingAt(parseTimeField(input.value).ms));
             }}
           />
+          {chosen.end(begin) <= Math.max(Date.now(), earliest) && (
+            <span class="failure">The end must be in the future, and after the start.</span>
+          )}
         </label>
       )}
     </>

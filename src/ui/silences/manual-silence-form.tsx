@@ -31,7 +31,8 @@ const formatMatchers = (plan: RecurringSilence | Silence | undefined): string =>
   (plan?.matchers ?? []).map(formatMatcher).join(" ");
 
 export function ManualSilenceForm({ plan, edited, proposed, close, refresh }: Props) {
-  const [text, setText] = useState(() => proposed ?? formatMatchers(plan ?? edited));
+  const [typed, setText] = useState(proposed);
+  const text = typed ?? formatMatchers(plan ?? edited);
   const [isWeekly, setWeekly] = useState(plan !== undefined);
   const { matchers, errorText } = parseMatchers(text);
   const { levels, total: covered } = useMatchCount(matchers);

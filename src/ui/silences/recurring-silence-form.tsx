@@ -7,10 +7,11 @@ import { shellWord } from "#lib/formats/shell-word.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { call } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
-import { useConflict } from "../changes/use-conflict.tsx";
+import { useForm } from "../changes/use-form.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { FormButtons, InputField, useSubmit } from "../components/form.tsx";
+import { FormButtons, InputField } from "../components/form.tsx";
 import { escapeHidden } from "../components/name.tsx";
+import { parseMatchers } from "./matchers.ts";
 import { ReasonFields } from "./reason-fields.tsx";
 import { DAYS, hoursText, readWeekHours } from "./week-hours.ts";
 
@@ -30,8 +31,22 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
   const [windowName, setWindowName] = useState(plan?.id ?? "");
   // Turn a name such as "db nights" into a valid ID.
   const id = windowName.trim().replace(/[^-._\p{L}\p{N}]+/gu, "-");
-  const [hours, setHours] = useState(plan?.hours ?? "sun 02:00-04:00");
-  const [comment, setComment] = useState(plan?.comment ?? "");
+  const params = { id };
+  const { change, draft, errorText, saving } = useForm({
+    subject: { kind: "plan", name: id },
+    saved: plan,
+    read: () => call("GET /silences/plans/:id", { params }),
+    draftOf: (one) => ({ hours: one?.hours ?? "sun 02:00-04:00", comment: one?.comment ?? "" }),
+    fieldsOf: (one: RecurringSilence) => ({
+      matchers: one.matchers.map(formatMatcher),
+      zone: one.zone,
+      hours: one.hours,
+      comment: one.comment,
+    }),
+  });
+  const { comment, hours } = draft;
+  const setHours = (value: string): void => change({ hours: value });
+  const setComment = (value: string): void => change({ comment: value });
   const user = useUserName();
   const { name, remember } = useOwnName();
   const [typed, setTyped] = useState(plan?.author ?? name);
@@ -39,18 +54,10 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
   useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field"));
   const zone = plan?.zone ?? ownZone();
   const author = user || typed.trim() || "browser";
-  const { conflict, guard } = useConflict<RecurringSilence>({ kind: "plan", name: id }, plan, [
-    "matchers",
-    "zone",
-    "hours",
-    "comment",
-  ]);
-  const { errorText, submit } = useSubmit(async () => {
-    const [params, body] = [{ id }, { matchers, zone, hours, author, comment }];
-    const read = () => call("GET /silences/plans/:id", { params });
-    await guard(read, body, (headers) =>
-      call("PUT /silences/plans/:id", { params, body, headers }),
-    );
+  const wanted = { matchers: matchers.map(formatMatcher), zone, hours, comment };
+  const { conflict, submit } = saving(wanted, async (merged, headers) => {
+    const body = { ...merged, matchers: parseMatchers(merged.matchers.join(" ")).matchers, author };
+    await call("PUT /silences/plans/:id", { params, body, headers });
     if (user === "") remember(typed);
     onDone();
   });
@@ -69,6 +76,7 @@ export function RecurringSilenceForm({ plan, matchers, onDone, onCancel, childre
       class="silence"
       ref={form}
       onSubmit={submit}
+      onInput={() => change()}
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
       {children}

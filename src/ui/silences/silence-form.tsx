@@ -3,13 +3,15 @@
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type { Matcher, Silence } from "#api/silences.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { formatMatcher } from "#matchers/syntax.ts";
+import { call } from "../api/api.ts";
 import { useOwnName, useUserName } from "../api/user.ts";
+import { useForm } from "../changes/use-form.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { formatFutureTime, formatTimeField, pluralize } from "../components/format.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { newBatchName } from "./batches.ts";
-import { endingAt, LENGTHS, type Length, silenceCommand } from "./draft.ts";
+import { endingAt, LENGTHS, silenceCommand } from "./draft.ts";
 import { Lengths } from "./lengths.tsx";
 import { ReasonFields } from "./reason-fields.tsx";
 
@@ -35,23 +37,32 @@ interface Props {
 export function SilenceForm(props: Props) {
   useRestoreFocus();
   const { silences, covered, covers, isOfAlert, edited, onDone, onCancel, children } = props;
-  const [length, setLength] = useState<Length>(
-    edited ? endingAt(Date.parse(edited.ends)) : LENGTHS[1],
-  );
-  const [starts, setStarts] = useState(
-    edited?.status === "pending" ? formatTimeField(Date.parse(edited.starts)) : "",
-  );
-  const [comment, setComment] = useState(edited?.comment ?? "");
-  const [endsWithAlerts, setEndsWithAlerts] = useState(
-    (edited?.["end-with-alerts"] ?? props.endsWithAlerts) === true,
-  );
+  const { change, draft, errorText, isBusy, saving } = useForm({
+    saved: edited,
+    async read({ id }: Silence) {
+      const current = await call("GET /alerts/silences/:id", { params: { id } });
+      return current.status === "expired" ? null : current;
+    },
+    draftOf: (one) => ({
+      length: one ? endingAt(Date.parse(one.ends)) : LENGTHS[1],
+      starts: startOf(one),
+      comment: one?.comment ?? "",
+      endsWithAlerts: (one?.["end-with-alerts"] ?? props.endsWithAlerts) === true,
+    }),
+    fieldsOf: (one) => ({
+      matchers: one.matchers.map(formatMatcher),
+      starts: startOf(one),
+      ends: isoOf(Date.parse(one.ends)),
+      comment: one.comment,
+      "end-with-alerts": one["end-with-alerts"] === true,
+    }),
+  });
+  const { comment, endsWithAlerts, length, starts } = draft;
   // A retry after a failure continues the same batch.
   const [batch] = useState(newBatchName);
   const user = useUserName();
   const { name, remember } = useOwnName();
   const [typed, setTyped] = useState(edited?.author ?? name);
-  const [errorText, setErrorText] = useState("");
-  const [isSending, setSending] = useState(false);
   const form = useRef<HTMLFormElement>(null);
   const first = isOfAlert ? ".primary" : "input";
   useInitialFocus(() => form.current?.querySelector<HTMLElement>(first), [isOfAlert]);
@@ -60,41 +71,41 @@ export function SilenceForm(props: Props) {
   const by = user || typed.trim() || "browser";
   const later = starts === "" ? undefined : begin;
   const words = { length, author: by, comment, endsWithAlerts, starts: later };
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    setSending(true);
-    try {
-      const end =
-        length.duration === undefined
-          ? { ends: isoOf(length.end(begin)) }
-          : { duration: length.duration };
-      for (const matchers of silences) {
-        await call("POST /alerts/silences", {
-          body: {
-            matchers,
-            ...end,
-            ...(later === undefined ? {} : { starts: isoOf(later) }),
-            author: (user && edited?.author) || by,
-            comment,
-            ...(edited && { replaces: edited.id }),
-            ...(silences.length > 1 && { batch }),
-            ...(endsWithAlerts && { "end-with-alerts": true }),
-          },
-        });
-      }
-      if (user === "" && !edited) remember(typed);
-      onDone();
-    } catch (error) {
-      setErrorText((error as ApiError).message);
-      setSending(false);
-    }
+  const wanted = {
+    matchers: silences.flat().map(formatMatcher),
+    starts,
+    ends: isoOf(length.end(begin)),
+    comment,
+    "end-with-alerts": endsWithAlerts,
   };
+  const { conflict, submit } = saving(wanted, async (merged, headers, current) => {
+    const { duration } = length;
+    const isOwn = String(merged.matchers) === String(wanted.matchers);
+    for (const matchers of isOwn || !current ? silences : [current.matchers]) {
+      await call("POST /alerts/silences", {
+        ...(current && { headers }),
+        body: {
+          matchers,
+          ...(duration === undefined ? { ends: merged.ends } : { duration }),
+          ...(merged.starts !== "" && { starts: isoOf(parseTimeField(merged.starts).ms) }),
+          author: (user && edited?.author) || by,
+          comment: merged.comment,
+          ...(current && { replaces: current.id }),
+          ...(silences.length > 1 && { batch }),
+          ...(merged["end-with-alerts"] && { "end-with-alerts": true }),
+        },
+      });
+    }
+    if (user === "" && !edited) remember(typed);
+    onDone();
+  });
   const isEmpty = silences.length === 0;
   return (
     <form
       class="silence"
       ref={form}
       onSubmit={submit}
+      onInput={() => change()}
       onKeyDown={(event) => event.key === "Escape" && onCancel()}
     >
       {children}
@@ -107,30 +118,38 @@ export function SilenceForm(props: Props) {
             value={starts}
             onInput={({ currentTarget }) => {
               checkTimeField(currentTarget);
-              setStarts(currentTarget.value);
+              change({ starts: currentTarget.value });
             }}
           />
         </label>
       )}
-      <Lengths legend="Duration" {...{ begin }} chosen={length} choose={setLength} />
+      <Lengths
+        legend="Duration"
+        begin={begin}
+        earliest={begin}
+        chosen={length}
+        choose={(one) => change({ length: one })}
+      />
       <label class="end-with-alerts">
         <input
           type="checkbox"
           checked={endsWithAlerts}
-          onChange={() => setEndsWithAlerts(!endsWithAlerts)}
+          onChange={() => change({ endsWithAlerts: !endsWithAlerts })}
         />
         End with these alerts
       </label>
       <ReasonFields
-        {...{ comment, setComment, user, typed, setTyped }}
+        {...{ comment, user, typed, setTyped }}
+        setComment={(text) => change({ comment: text })}
         example="Replacing the disk"
       />
+      {conflict}
       <Covers {...{ errorText, isEmpty, covers, endsWithAlerts }} />
       <div class="go">
         <button
           type="submit"
           class="primary"
-          disabled={isEmpty || props.isLoading || isSending || length.end(begin) <= begin}
+          disabled={isEmpty || props.isLoading || isBusy || length.end(begin) <= begin}
         >
           {/* The alerts that fire now say nothing about a later start. */}
           {later !== undefined && later > Date.now()
@@ -180,6 +199,9 @@ function Covers({ errorText, isEmpty, covers, endsWithAlerts }: CoversProps) {
     </p>
   );
 }
+
+const startOf = (silence: Silence | undefined): string =>
+  silence?.status === "pending" ? formatTimeField(Date.parse(silence.starts)) : "";
 
 function isoOf(at: number): string {
   return new Date(at).toISOString();

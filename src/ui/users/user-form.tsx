@@ -2,12 +2,11 @@
 
 import { useRef, useState } from "preact/hooks";
 import type { User } from "#api/users.ts";
-import { checkNewPassword } from "#domain/passwords.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { call } from "../api/api.ts";
-import { useConflict } from "../changes/use-conflict.tsx";
+import { useForm } from "../changes/use-form.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { FormButtons, FormError, InputField, useSubmit } from "../components/form.tsx";
+import { FormButtons, FormError, InputField } from "../components/form.tsx";
 import { type Draft, draftOf, PARTS, permissionsOf } from "./user.ts";
 
 interface Props {
@@ -21,28 +20,28 @@ export function UserForm({ user, onDone, onCancel }: Props) {
   useRestoreFocus();
   const [name, setName] = useState(user?.name ?? "");
   const [password, setPassword] = useState("");
-  const [draft, setDraft] = useState(() => draftOf(user));
+  const params = { name };
+  const {
+    change: setDraft,
+    draft,
+    errorText,
+    saving,
+  } = useForm({
+    subject: { kind: "user", name },
+    saved: user,
+    read: () => call("GET /users/:name", { params }),
+    draftOf,
+    fieldsOf: ({ permissions, type }: User) => ({ type, permissions }),
+  });
   const form = useRef<HTMLFormElement>(null);
   useInitialFocus(() => form.current?.querySelector("input"));
   const type = draft.isAdmin ? "admin" : "normal";
   const permissions = permissionsOf(draft);
-  const { conflict, guard } = useConflict<User>({ kind: "user", name }, user, [
-    "type",
-    "permissions",
-  ]);
-  const { errorText, submit } = useSubmit(async () => {
+  const { conflict, submit } = saving({ type, permissions }, async (rights, headers, current) => {
     // An empty field keeps the current password.
-    if (password !== "") checkNewPassword(password);
-    const body = { type, permissions, ...(password === "" ? {} : { password }) } as const;
-    const params = { name };
-    await guard(
-      () => call("GET /users/:name", { params }),
-      body,
-      (headers) =>
-        user === undefined
-          ? call("POST /users", { body: { name, ...body }, headers })
-          : call("PATCH /users/:name", { params, body, headers }),
-    );
+    const body = { ...rights, ...(password !== "" && { password }) };
+    if (current) await call("PATCH /users/:name", { params, body, headers });
+    else await call("POST /users", { body: { name, ...body }, headers });
     onDone();
   });
   const verb = user === undefined ? "add" : "grant";

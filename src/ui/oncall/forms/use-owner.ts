@@ -5,7 +5,7 @@ import { useCanCreate, useCanEdit } from "../../api/user.ts";
 import { deleteForTeam, saveForTeam } from "../../teams/apply.ts";
 import { useNewTeam } from "../../teams/team-field.tsx";
 import { useTeamOf } from "../../teams/team-filter.tsx";
-import type { Store } from "./use-saving.ts";
+import type { Store } from "./stores.ts";
 
 /** `id` is undefined for a new definition. */
 export function useOwner<T extends Person | Rota>(direct: Store<T>, id: string | undefined) {
@@ -18,7 +18,7 @@ export function useOwner<T extends Person | Rota>(direct: Store<T>, id: string |
     ...direct,
     async save(wanted, headers) {
       await saveForTeam(team, kind, wanted, headers);
-      const saved = (await direct.list()).find((one) => one.id === wanted.id) ?? wanted;
+      const saved = await direct.read(wanted.id);
       return direct.completeApply?.(wanted, saved) ?? saved;
     },
     remove: (name, headers) => deleteForTeam(team, kind, name, headers),
