@@ -68,7 +68,11 @@ export async function relatedChanges(
   const patterns = [...names].flatMap((name) => (name ? RegExp.escape(name) : []));
   const naming = new RegExp(`(?<![\\w-])(?:${patterns.join("|") || "(?!)"})(?![\\w-])`);
   const marked = changes.map((one) => {
-    const texts = [one.name, ...(one.parts ?? []), ...(one.effects ?? [])];
+    const texts = [
+      one.verb === "create" ? "" : one.name,
+      ...(one.parts ?? []),
+      ...(one.effects ?? []),
+    ];
     return texts.some((text) => naming.test(text)) ? { ...one, relevant: true } : one;
   });
   return changes.length === 0 ? {} : { changes: marked };

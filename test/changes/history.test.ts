@@ -40,6 +40,24 @@ test("the changes of an apply share a batch and its comment, and filters select 
     expect(await world.list(query)).toEqual(expected);
 });
 
+test("a change of the routes names what was edited and its effects, and part of a name finds it", async () => {
+  const world = await changeWorld();
+  const routes = (receiver, path) => ({
+    file: "alertmanager.yml",
+    templates: [],
+    text: `route: {receiver: ${receiver}}
+receivers: [{name: void}, {name: Pager, webhook_configs: [{url: "http://a.test/${path}"}]}]`,
+  });
+  await world.apply("alertmanager", routes("Pager", "hunter1"));
+  await world.apply("alertmanager", routes("void", "hunter2"));
+  const [found, ...others] = await world.list("name=pag&author=AN");
+  expect(others).toEqual([]);
+  expect(found.parts).toEqual(["root route", "receiver Pager"]);
+  expect(found.effects.join()).toContain("void");
+  expect(world.stored()).not.toContain("hunter");
+  expect(await world.list("name=pag&exact=true")).toEqual([]);
+});
+
 test("the audit log says what kind of change each request made", async () => {
   const world = await changeWorld();
   await world.must("POST /tasks", task("a", 1).body);

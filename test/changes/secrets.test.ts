@@ -18,8 +18,8 @@ async function withVersions(...versions) {
     });
   }
   const ids = (await world.list()).map(({ id }) => id).toReversed();
-  const undo = (at, secrets?) =>
-    world.call(`POST /changes/${ids[at]}/restore`, { undo: true, secrets });
+  const undo = (at, secrets?, more = {}) =>
+    world.call(`POST /changes/${ids[at]}/restore`, { undo: true, secrets, ...more });
   const current = async () => {
     const { options, repeat } = await world.must(`GET ${HANDLER}`);
     return [new URL(options.url).host, options.headers.Authorization, repeat];
@@ -53,8 +53,72 @@ test.each([
   expect(world.stored()).not.toContain("hunter");
   expect((await world.undo(1)).status).toBe(400);
   expect(await world.current()).toEqual(["a.test", "hunter-new", repeat]);
-  expect((await world.undo(1, { "headers.Authorization": "typed" })).status).toBe(200);
+  const typed = { "headers.Authorization": "typed" };
+  expect((await world.undo(1, typed)).body.error).toContain(
+    "may not be the secret of that version",
+  );
+  expect((await world.undo(1, typed, { "new-secrets": true })).status).toBe(200);
   expect(await world.current()).toEqual(["a.test", "typed", "1m"]);
+});
+
+test("a colleague without the old secret learns who saved it, and can keep the current one", async () => {
+  const world = await withVersions(["a.test", "old", "1m"], ["a.test", "new", "2m"]);
+  expect(await world.must(`POST /changes/${world.ids[1]}/preview`, { undo: true })).toMatchObject({
+    "saved-by": "ann",
+    prompts: [{ name: "headers.Authorization", "can-keep": true }],
+  });
+  expect((await world.undo(1, {}, { keep: ["headers.Authorization"] })).status).toBe(200);
+  expect(await world.current()).toEqual(["a.test", "new", "1m"]);
+});
+
+test("after ten wrong guesses, the right secret is not confirmed", async () => {
+  const world = await withVersions(["a.test", "old", "1m"], ["a.test", "new", "1m"]);
+  const guess = async (text) => (await world.undo(1, { "headers.Authorization": text })).status;
+  for (let i = 0; i < 10; i++) expect(await guess(`guess${i}`)).toBe(400);
+  expect(await guess("old")).toBe(400);
+  world.services.clock.advance(3_600_001);
+  expect(await guess("old")).toBe(200);
+});
+
+const URLS = [
+  "http://a.test/hooks/old0123456789abcdefghij",
+  "http://a.test/hooks/new9876543210abcdefghij",
+];
+
+test.each(
+  ["handler", "script"].flatMap((kind) => [
+    [kind, URLS[0], 200],
+    [kind, "old0123456789abcdefghij", 200],
+    [kind, URLS[0].replace("a.test", "b.test"), 400],
+    [kind, `${URLS[0]}x`, 400],
+  ]),
+)("undoing the URL of a %s with %s gets status %d", async (kind, entered, status) => {
+  const world = await changeWorld();
+  const [path, create, edit, bodyOf] =
+    kind === "handler"
+      ? [
+          HANDLER,
+          "POST /alerts/topics/t/handlers",
+          "PUT",
+          (url) => ({ id: "x", kind: "post", options: { url } }),
+        ]
+      : [
+          "/tasks/x",
+          "POST /tasks",
+          "PATCH",
+          (url) => ({ id: "x", script: script(1, `.post('${url}')`) }),
+        ];
+  await world.must(create, bodyOf(URLS[0]));
+  await world.must(`${edit} ${path}`, bodyOf(URLS[1]));
+  const change = `/changes/${await world.last()}`;
+  const [{ masked, name }] = (await world.must(`POST ${change}/preview`, { undo: true })).prompts;
+  expect(masked).toBe("http://a.test/hooks/REDACTED");
+  const body = { undo: true, secrets: { [name]: entered } };
+  expect((await world.call(`POST ${change}/restore`, body)).status).toBe(status);
+  const saved = await world.must(`GET ${path}`);
+  expect(saved.options?.url ?? /post\('(.*)'/.exec(saved.script)[1]).toBe(
+    URLS[status === 200 ? 0 : 1],
+  );
 });
 
 test("a secret is not sent to the address of an earlier version without being entered", async () => {

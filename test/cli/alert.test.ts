@@ -23,12 +23,15 @@ async function run(...args: string[]): Promise<string> {
   return `${out}${err}${code}`;
 }
 
+/** Handlers with the same options have the same receiver, and so the same health. */
+const to = (address: string) => ({ to: address });
+
 test("list topic-handlers shows in its last column whether receivers are reachable", async () => {
   const { app, alerts, fake } = alertWorld();
   const api = listen(app, { host: "127.0.0.1", port: 0 });
   const url = `http://127.0.0.1:${api.port}`;
   for (const id of ["bad", "good", "new"]) {
-    alerts.service.handlers.set(spec({ id, match: id === "new" ? "FALSE" : "" }));
+    alerts.service.handlers.set(spec({ id, match: id === "new" ? "FALSE" : "", options: to(id) }));
     const body = JSON.stringify({ id, kind: "log", options: { path: "/tmp/a.log" } });
     await fetch(`${url}/kapacitor/v1/alerts/topics/t/handlers`, { method: "POST", body });
   }
@@ -50,7 +53,8 @@ test("list topic-handlers shows in its last column whether receivers are reachab
 test("list topic-handlers shows the receivers of routes, and warns about a failing one", async () => {
   const { app, alerts, fake } = alertWorld();
   const api = listen(app, { host: "127.0.0.1", port: 0 });
-  for (const id of ["ops/slack-0", "web/slack-0"]) alerts.service.handlers.set(spec({ id }));
+  for (const id of ["ops/slack-0", "web/slack-0"])
+    alerts.service.handlers.set(spec({ id, options: to(id) }));
   const answers = [{ kind: "rejected", error: "Slack: no_team" } as const];
   fake.answer = async () => answers.shift() ?? SENT;
   alerts.service.publish(event(), "cluster");

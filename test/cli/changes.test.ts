@@ -102,3 +102,17 @@ test("an edit of a recording rule is listed under its group, shown as a differen
   await world.run("export DIR/git");
   expect(await Bun.file(`${world.directory}/git/rules/node.yml`).text()).toContain("max(load)");
 });
+
+test("an edit of a Prometheus rule is shown as a difference of its file", async () => {
+  await using world = await DefinitionWorld.clustered();
+  for (const limit of [5, 7]) {
+    const rules = `[{alert: Busy, expr: "load > ${limit}"}]`;
+    world.write({ "git/rules/node.yml": `groups: [{name: cpu, rules: ${rules}}]` });
+    expect(await world.run("apply DIR/git")).toMatchObject({ code: 0 });
+    await world.services.settle();
+  }
+  const { changes } = JSON.parse((await world.run("changes -output json")).out);
+  const { out } = await world.run(`changes show ${changes[0].id}`);
+  expect(out).toContain("rules/node.yml");
+  expect(out).toMatch(/^- +expr: .*load > 5.*\n\+ +expr: .*load > 7/m);
+});

@@ -73,3 +73,14 @@ test.each([
 test("a directory without definitions fails", async () => {
   expect((await vet({ "README.md": "" })).code).toBe(1);
 });
+
+test.each([
+  [rule("up == 0"), 0, /^$/],
+  [rule("up >> 0"), 0, /rules.yml:1: invalid PromQL/],
+  [rule("up == 0").replace("1m", "soon"), 1, /rules.yml:1: .*soon/],
+])("a single YAML file is checked as a Prometheus rule file (%#)", async (text, status, output) => {
+  const path = join(mkdtempSync(join(root, "file-")), "rules.yml");
+  writeFileSync(path, text);
+  const { code, err, out } = await runCli(["kapacitor", "vet", path]);
+  expect([code, out + err]).toEqual([status, expect.stringMatching(output)]);
+});

@@ -601,7 +601,7 @@ test("a server without a heartbeat, a backup or usable links says so, unless Wat
     expect.stringContaining("point to http://localhost:9092"),
   ];
   const { findings, information } = await report();
-  expect(linesOf(findings)).toEqual([heartbeat, links]);
+  expect(linesOf(findings)).toEqual(["health alerts notify nobody", heartbeat, links]);
   expect(linesOf(information)).toEqual(["no backup has been taken"]);
   expect(JSON.stringify((await call("GET", "cluster/doctor")).problems)).not.toMatch(
     /heartbeat|links/,

@@ -66,6 +66,7 @@ class Tasks {
   readonly current = new Map<string, string>();
   readonly troubles = new TaskCheck({
     works: () => this.works.values(),
+    isEnabled: (task) => this.works.has(task),
     failure: (task) => this.current.get(task) ?? "",
     failing: () => [{ id: "dead", error: "no such field" }],
   });
@@ -102,6 +103,8 @@ test("a task that fails on every point is reported", () => {
   expect(tasks.at(2)).toEqual([
     "The task all fails on every point: the last 10 points caused 10 errors",
   ]);
+  tasks.works.delete("all");
+  expect(tasks.at(2.1)).toEqual([]);
 });
 
 test("a task is reported while its database does not respond", () => {

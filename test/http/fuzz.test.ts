@@ -104,7 +104,8 @@ test("random requests get responses in the API's format", async () => {
       const answer = await response.text();
       expect(response.headers.get("Request-Id")).not.toBeNull();
       if (response.status < 400) return;
-      if (path.endsWith("/write")) return;
+      // These answer in the formats of their own protocols.
+      if (path.endsWith("/write") || path.endsWith("/v1/metrics")) return;
       const { error, message } = JSON.parse(answer);
       expect(error).toBe(message);
       if (response.status === 500) expect(error).toMatch(REFUSED_BY_FAKES);

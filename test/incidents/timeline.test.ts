@@ -155,7 +155,7 @@ test.each([
 test("a page to another rota is not counted as a notification of channels only", () => {
   const events = [change("a", 0), change("b", 0, CRITICAL, told("chat", 1))];
   const actions = [page("a", 1, { rota: "second" })];
-  expect(reported(events, actions, { rota: "main" })).toEqual({ wakes: [], others: 1 });
+  expect(reported(events, actions, { rota: "main" })).toEqual({ wakes: [], others: 0, outside: 1 });
 });
 
 test("a page after the end of the period is left out", () => {

@@ -72,3 +72,11 @@ test("every printed matcher is read back unchanged, alone and in a filter", () =
     ),
   );
 });
+
+test.each([
+  ["host = web1 dc !~ eu.*", ["host=web1", "dc!~eu.*"]],
+  ["host= web1", ["host=", "web1"]],
+  ['note="a = b"', ['note="a = b"']],
+])("spaces around the operator in %j give the terms %j", (text, terms) => {
+  expect(splitTerms(text)).toEqual(terms);
+});

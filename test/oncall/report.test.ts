@@ -101,6 +101,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
       incident: 0,
       message: "db1 is full",
       beganMs: NIGHT,
+      reach: "person",
       overMs: NIGHT + 30 * MINUTE,
       notices: [
         { who: "anna", way: 0, atMs: NIGHT + 2 * MINUTE },
@@ -111,7 +112,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
   ]);
   expect(others).toBe(1);
   expect(reportText(report(wakes), [])).toBe(`1 alert woke 1 person
-It was acknowledged within 9 min. Ben slept.
+It was acknowledged within 9 min. Ben was not paged by a rota at night.
 Times are in Europe/Berlin.
 
 Tue 16 March, 01:02  CRITICAL  db1 is full
@@ -127,7 +128,7 @@ test("night is determined in the notified person's time zone", () => {
   const { wakes } = wakesOf(at(0, [OK, CRITICAL], { ends: [told("night:sue", 0)] }));
   const members = ["sue"];
   expect(summaryOf(report(wakes, { members }))).toEqual({
-    title: "Everybody slept",
+    title: "No rota paged anybody at night",
     lead: "1 alert notified people during the day.",
   });
   const lastMs = NIGHT - 26 * 60 * MINUTE;
@@ -173,7 +174,7 @@ test("pages are counted by rule, and an incident is acknowledged with any of its
     { rule: "switch", task: "switch", pages: 1, unacknowledged: 0 },
   ]);
   expect(reportText(report(wakes), [])).toEndWith(
-    "Pages that nobody acknowledged:\ndisk: 2 of 2\nping: 1 of 2",
+    "Incidents that nobody acknowledged:\ndisk: 2 of 2\nping: 1 of 2",
   );
 });
 

@@ -17,6 +17,7 @@ const wake = (id, more) => ({
   beganMs: 0,
   group: { key: id, labels: {} },
   incident: id,
+  reach: "person",
   notices: [page("anna", "db", 10)],
   ...more,
 });
@@ -115,7 +116,7 @@ test("a page that did not arrive is not listed in CSV, and woke nobody", () => {
     wakes: [wake("a", { notices: [missed, page("ben", "db", 20)] })],
   });
   expect(csv.split("\r\n")[1].split(",")[5]).toBe("ben");
-  const wakes = [wake("a", { notices: [missed] })];
+  const wakes = [wake("a", { notices: [missed], reach: "nobody" })];
   expect(summaryOf({ people, wakes, members: [], others: 0, zone: "UTC" })).toEqual({
     title: "1 alert paged nobody",
     lead: "",

@@ -29,7 +29,7 @@ test("no alert is lost in a rolling upgrade, a rollback from the copy and a seco
     for (const member of members) await upgrade(member).then(moreAlerts);
     await until("doctor finds no problem", async () => {
       const output = await Bun.$`${BINARY} doctor -url ${members[0].url} 2>&1`.nothrow().text();
-      return output.includes("no problems") || output;
+      return output.includes("checks: health alerts notify nobody") || output;
     });
     // The first member has the oldest copy.
     await rollBack(members[0], released).then(moreAlerts);

@@ -156,7 +156,7 @@ receivers:
     const zoe = { id: "zoe", zone: "UTC", ways: [{ kind: "alertmanager-receiver", options }] };
     site.call(({ cluster }) => cluster.oncall.savePerson(zoe));
     site.load(
-      "route: {receiver: p}\nreceivers: [{name: p, rota_configs: [{steps: [{people: zoe}]}]}]",
+      "route: {receiver: void, routes: [{matchers: [alertname=A], receiver: p}]}\nreceivers: [{name: void}, {name: p, rota_configs: [{steps: [{people: zoe}]}]}]",
     );
     site.down.add("zoe");
     site.call(({ cluster }) => cluster.oncall.tests.sendOne(zoe, 0), 1);

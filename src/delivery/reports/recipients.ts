@@ -196,8 +196,10 @@ function subjectOf(
     handler,
     record,
     leavesAtMs(dueMs, isLaterStep = false) {
-      if (groups && isLive) return groups.sendsAtMs(record, dueMs, isLaterStep);
-      return isLaterStep && groups?.hurriesSteps ? dueMs : dueMs + waitMs;
+      // The second or two in which a phone's alerts are bundled would only blur the times.
+      const blurMs = groups?.isUnrelated ? waitMs : 0;
+      if (groups && isLive) return groups.sendsAtMs(record, dueMs, isLaterStep) - blurMs;
+      return isLaterStep ? dueMs : dueMs + waitMs - blurMs;
     },
     // The earlier alert's escalation goes on meanwhile, so the interval and the steps do not add up.
     earliestMs: context.clock.now().ms + (isBusy(context, route) ? intervalMs : 0),

@@ -29,6 +29,7 @@ const VISIT_MS = 60_000;
 
 export interface TaskCheckDeps {
   works(): Iterable<TaskWork>;
+  isEnabled(task: string): boolean;
   /** The name of a node that is failing, a colon and its error, or "". */
   failure(task: string): string;
   /** A sample of the enabled tasks that are not running, with their errors. */
@@ -66,7 +67,7 @@ export class TaskCheck {
       issues.push(issueOf({ by: "start", owner: id }, `is not running: ${error}`, CRITICAL));
     for (const [id, visit] of this.#visits) {
       const { failingNode: part, problem } = visit;
-      if (problem === "") continue;
+      if (problem === "" || !this.#deps.isEnabled(id)) continue;
       // The issue of a source hides those of its tasks, so they must not outlast it.
       if (part !== undefined && this.#deps.failure(id) === "") {
         this.#visits.set(id, { ...visit, problem: "", failingNode: undefined });

@@ -35,7 +35,11 @@ export function keysOf(
 ): readonly string[] {
   const { params, rest, search, user } = call;
   const { id, name, add, remove } = Object(call.body);
-  const ids = [...new Set([params["id"], id, patchedId(call.body)].filter(Boolean))];
+  const ids = [
+    ...new Set(
+      [params["id"], id, patchedId(call.body)].filter((one) => one && typeof one === "string"),
+    ),
+  ];
   if (kind === "handler") return ids.map((one) => JSON.stringify([params["topic"], one]));
   if (kind === "alertmanager") return [routesKeyOf(undefined)];
   if (kind === "user")

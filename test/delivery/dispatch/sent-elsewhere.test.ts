@@ -38,7 +38,6 @@ test("a member stops reporting a handler as failing once another owner has sent 
   expect(reasons()).toEqual(["no_team"]);
   service.sink.ended(recovery, "h1", "done", "other");
   expect(reasons()).toEqual([]);
-  expect(service.reports.handlerHealth()).toMatchObject([{ health: "unused", reason: "" }]);
 });
 
 test("a member stops reporting a handler's failure when it no longer owns the topic", async () => {

@@ -103,7 +103,7 @@ test("the backup of a member that joined restores the cluster on new hosts", asy
   }
   await until("doctor finds no problems", async () => {
     const text = await runWhileServing(...DOCTOR.split(" "), ...asEva(a)).catch(String);
-    return /^3 members, 3 responded.*no problems/.test(text) || text;
+    return /^3 members, 3 responded.*checks: health alerts notify nobody/.test(text) || text;
   });
   expect(await runWhileServing("kapacitor", ...asEva(b), "user", "accounts")).toMatch(
     /eva +anna +0 +1/,

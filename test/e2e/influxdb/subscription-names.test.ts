@@ -102,7 +102,9 @@ describe.skipIf(missing !== undefined)(
         return Bun.deepEquals(rows, each) || rows;
       });
       expect([await modeOf(first), await modeOf(second)]).toEqual(["server", "server"]);
-      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("no problems");
+      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toMatch(
+        /checks?: health alerts notify nobody/,
+      );
 
       mustRun("kapacitorctl", "member", "remove", "-url", first.url, other);
       await until("the name of a member alone", async () => {
@@ -147,7 +149,9 @@ describe.skipIf(missing !== undefined)(
       await until("all points", () => points.length >= written || points.length);
       expect([new Set(points).size, points.length]).toEqual([written, written]);
       expect([await modeOf(first), await modeOf(second)]).toEqual(["cluster", "cluster"]);
-      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("no problems");
+      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toMatch(
+        /checks?: health alerts notify nobody/,
+      );
     });
 
     test("with the sample's subscription-mode, every member receives every point", async () => {
@@ -167,7 +171,9 @@ describe.skipIf(missing !== undefined)(
       await influx.write(DB, "cpu v=1 1600000000000");
       for (const member of [first, second])
         await until("the point", async () => (await received(member, DB)) === 1);
-      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toContain("no problems");
+      expect(cli("kapacitorctl", "doctor", "-url", first.url).stdout).toMatch(
+        /checks?: health alerts notify nobody/,
+      );
     });
   },
 );

@@ -193,9 +193,12 @@ describe.skipIf(browserMissing() !== undefined)("a big outage", () => {
     await shows("4 health alerts, worst level critical");
     await shows("Next: Ben Novak in");
     await look("1-alerts");
-    const fourth = await page.locator("li.event").nth(3).boundingBox();
-    const navigation = await page.locator(".frame nav").boundingBox();
-    expect(fourth.y + fourth.height).toBeLessThanOrEqual(navigation.y);
+    // On a loaded machine, a banner about slow responses comes and goes.
+    await until("the fourth incident is above the navigation", async () => {
+      const fourth = await page.locator("li.event").nth(3).boundingBox();
+      const navigation = await page.locator(".frame nav").boundingBox();
+      return fourth.y + fourth.height <= navigation.y || `it ends at ${fourth.y + fourth.height}`;
+    });
     await page.getByText("4 health alerts").click();
     await page.getByRole("link", { name: "Nobody is on call for rota 3" }).waitFor();
     await page.unrouteAll({ behavior: "ignoreErrors" });

@@ -79,27 +79,96 @@ describe.skipIf(missing !== undefined)(`changes ${missing ?? ""}`, () => {
     const page = await open("changes?kind=handler");
     await page.getByRole("link", { name: "deleted handler disk/chat" }).click();
     await page.getByRole("button", { name: "Undo this change" }).click();
-    await page.getByLabel("url.token").fill("typed");
+    const url = handler("chat", "chat?token=typed").options.url;
+    await page.getByLabel(/url.token .*chat\?token=REDACTED/).fill(url);
     await page.getByRole("button", { name: "Continue" }).click();
-    await page.getByRole("button", { name: "Restore", exact: true }).click();
+    await page.getByText("is not the secret of that version").waitFor();
+    await page.getByRole("button", { name: "Restore with the new secret" }).click();
     await page.getByText("Restored.").waitFor();
-    expect((await api(`GET ${HANDLERS}/chat`)).options.url).toEndWith("?token=typed");
+    expect((await api(`GET ${HANDLERS}/chat`)).options.url).toBe(url);
   });
 
-  test("a handler's form shows someone else's change, keeps its text, and overwrites only on the next save", async () => {
+  test("a handler's form shows someone else's change, keeps its text, and overwrites only if asked to", async () => {
     await api(`POST ${HANDLERS}`, handler("shared", "old"));
     const page = await open("handlers?topic=disk&id=shared");
     await page.getByLabel("Repeat interval").fill("15m");
-    await api(`PUT ${HANDLERS}/shared`, handler("shared", "new"));
+    await api(`PUT ${HANDLERS}/shared`, handler("shared", "new", { repeat: "5m" }));
     await page.getByRole("button", { name: "Save", exact: true }).click();
-    await page.getByText(/^\+ options.*\/new/).waitFor();
+    await page.getByText(/^- options.*\/new/).waitFor();
     await page.getByText(/Last changed at .* through the API/).waitFor();
     expect(await api(`GET ${HANDLERS}/shared`)).toMatchObject(handler("shared", "new"));
-    await page.getByRole("button", { name: "Save", exact: true }).click();
+    await page.getByRole("button", { name: "Overwrite" }).click();
     await page.getByLabel("Repeat interval").waitFor({ state: "detached" });
     expect(await api(`GET ${HANDLERS}/shared`)).toMatchObject(
       handler("shared", "old", { repeat: "15m" }),
     );
+  });
+
+  test("two users who edit one silence keep each other's changes, and do not revive it", async () => {
+    const matchers = [{ name: "topic", value: "shared" }];
+    const { id } = await api("POST /alerts/silences", { matchers, duration: "1h", author: "eva" });
+    const path = `/alerts/silences/${id}`;
+    const [page, other] = [await open("silences"), await open("silences")];
+    const submit = (on) => on.locator("main form button[type=submit]").click();
+    const edit = async (on, comment) => {
+      await on.getByRole("button", { name: /^Edit/ }).click();
+      await on.getByLabel("Comment").fill(comment);
+    };
+    await edit(page, "first");
+    await other.getByRole("button", { name: /^Extend/ }).click();
+    await submit(other);
+    await other.locator("main form").waitFor({ state: "detached" });
+    const { ends } = await api(`GET ${path}`);
+    await edit(other, "second");
+    await submit(page);
+    await page.locator("main form").waitFor({ state: "detached" });
+    expect(await api(`GET ${path}`)).toMatchObject({ comment: "first", ends });
+
+    await submit(other);
+    await other.getByText("Someone else changed this while you were editing.").waitFor();
+    expect(await other.getByLabel("Comment").inputValue()).toBe("second");
+    // The list would close the form of an expired silence.
+    await other.route(/\/alerts\/silences(\?|$)/, (route) =>
+      route.request().method() === "GET" ? undefined : route.continue(),
+    );
+    await api(`DELETE ${path}`);
+    await other.getByRole("button", { name: "Overwrite" }).click();
+    await other.getByText("Someone else deleted this").waitFor();
+    expect((await api("GET /alerts/silences?status=active")).silences).toEqual([]);
+  });
+
+  test("a page that is reopened after another user's edit shows that edit, and does not undo it", async () => {
+    await api("PUT /people/zoe", { name: "Zoe", zone: "UTC", ways: [] });
+    const page = await open("person?id=zoe");
+    await page.getByRole("heading", { name: "Zoe" }).waitFor();
+    await page.goto(`${world.daemon.url}/#changes`);
+    await page.getByRole("heading", { name: "Changes" }).waitFor();
+    await api("PUT /people/zoe", { name: "Zoe Berg", zone: "UTC", ways: [] });
+    await page.goBack();
+    await page.getByRole("heading", { name: "Zoe Berg" }).waitFor();
+    expect(await page.getByLabel("Name", { exact: true }).inputValue()).toBe("Zoe Berg");
+    expect(await page.getByRole("button", { name: "Save", exact: true }).isDisabled()).toBe(true);
+  });
+
+  test("a snooze runs to its end under that name, and a double tap adds one note", async () => {
+    const alerts = [{ topic: "disk", event: "full" }];
+    const page = await open("event?topic=disk&id=full");
+    await page.evaluate(() => localStorage.setItem("kapacitor-author", "eva"));
+    await page.reload();
+    await page.getByRole("button", { name: "Snooze…" }).click();
+    await page.getByRole("button", { name: /^Snooze until 08:00 \(.+\)$/ }).click();
+    await page.getByRole("button", { name: "Acknowledge instead" }).click();
+    await page.getByText("eva acknowledged", { exact: true }).waitFor();
+    await api("POST /alerts/acks", { alerts, user: "eva", duration: "2s" });
+    await page.getByText("eva snoozed it for 2 s").waitFor();
+    await page.getByText("The snooze by eva expired").waitFor();
+    await page.getByRole("button", { name: "Acknowledge", exact: true }).waitFor();
+
+    await page.getByLabel("Note").fill("once");
+    await page.locator(".note-form").evaluate((form) => [1, 2].map(() => form.requestSubmit()));
+    await page.getByText("eva: once").waitFor();
+    const { timeline } = await api("GET /alerts/incident?topic=disk&id=full");
+    expect(timeline.filter(({ kind }) => kind === "note")).toHaveLength(1);
   });
 
   test("a new maintenance window does not replace one of the same name", async () => {

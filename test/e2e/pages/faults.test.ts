@@ -135,7 +135,7 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await page.getByRole("button", { name: "Save changes" }).click();
     await page.getByText("Not saved: someone else changed this rule").waitFor();
     [proxy.fault, proxy.where] = [undefined, ""];
-    const other = page.getByRole("status", { name: "Edit conflict" });
+    const other = page.getByRole("alert", { name: "Edit conflict" });
     await other.getByText("- // theirs").waitFor();
     await other.getByText("+ // mine").waitFor();
     const stored = async () =>

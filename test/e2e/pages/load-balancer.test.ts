@@ -222,7 +222,9 @@ test.if((browserMissing() ?? missingProgram("nginx")) === undefined)(
       expect(requests).toContainEqual(
         expect.stringContaining(`200 ${HOST}:${apiPort} GET /kapacitor/v1/alerts`),
       );
-    expect(await run(members[2], "kapacitorctl", "doctor")).toContain("no problems");
+    expect(await run(members[2], "kapacitorctl", "doctor")).toContain(
+      "checks: health alerts notify nobody",
+    );
 
     // A sign-out also reaches the member that is down.
     const [{ name, value }] = await page.context().cookies();

@@ -81,7 +81,7 @@ describe.skipIf(missing !== undefined)(`the on-call report ${missing ?? ""}`, ()
     const { page, faults } = await openPage(browser, url, { timezoneId: zone });
     await page.goto(`${url}/#oncall`);
     await page.getByRole("link", { name: "On-call report" }).click();
-    await page.getByRole("heading", { name: "Everybody slept" }).waitFor();
+    await page.getByRole("heading", { name: "No rota paged anybody at night" }).waitFor();
     expect(await page.getByRole("heading", { name: "Incidents", exact: true }).count()).toBe(0);
     expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);

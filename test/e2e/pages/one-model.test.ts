@@ -186,7 +186,7 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
       tasks: 'critical if "value" > 95',
       routes: "Default route",
       receivers: "tickets",
-      "morning?past=week": "Pages by rule",
+      "morning?past=week": "Incidents by rule",
     };
     for (const [place, text] of Object.entries(pages)) {
       await page.goto(`${daemon.url}/#${place}`);

@@ -148,5 +148,8 @@ client-id = "${CLIENT.id}"\nclient-secret = "${CLIENT.secret}"\ndefault-permissi
     [provider.issuer, "status of 401", "/v1/backtests"].some((part) => text.includes(part));
   expect(faults.filter((fault) => !isExpected(fault))).toEqual([]);
   const requests = readFileSync(join(nginx.directory, "access.log"), "utf8").split("\n");
-  expect(requests.filter((line) => /^(?:403|404|410|502)/.test(line))).toEqual([]);
+  // `member list` offers a new server to a cluster, which only the server's owner may do.
+  expect(requests.filter((line) => /^(?:403|404|410|502)/.test(line))).toEqual([
+    expect.stringMatching(/^403 .* POST .*\/cluster\/consent /),
+  ]);
 });

@@ -185,7 +185,7 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     await page.goto(url + link);
     await press("Snooze…");
     await fitsThePhone("4-link");
-    await press("Snooze until 08:00");
+    await press(/^Snooze until 08:00 \(/);
     await shows("Escalation is paused until");
     const end = async () => (await api("GET", "/alerts/acks")).acks[0]?.until;
     expect(await end()).toEndWith("T23:00:00Z");
@@ -195,7 +195,7 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     await follow("backup");
     await press("Snooze…");
     await fitsThePhone("5-snooze");
-    await press("Snooze until 08:00");
+    await press(/^Snooze until 08:00 \(/);
     await shows("Acknowledged by you until");
     expect(await end()).toEndWith("T23:00:00Z");
   });

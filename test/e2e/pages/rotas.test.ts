@@ -193,7 +193,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     const people = ["chris"];
     await api("PUT", "/rotas/web", { zone: "UTC", people, turn: "weekly, friday 10:00" });
     await save(page).click();
-    await page.getByText("Someone else saved changes while you were editing.").waitFor();
+    await page.getByText("Someone else changed this while you were editing.").waitFor();
     expect(await page.locator(".edit-conflict pre").textContent()).toContain(
       "turn: weekly, friday 10:00",
     );

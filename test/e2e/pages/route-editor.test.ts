@@ -58,7 +58,7 @@ async function open({ sections = "", http = "", files = {} }) {
       expect(await accessibilityViolations(page)).toEqual([]);
       await screenshots(page, name);
     },
-    async api(request, body, user = "admin") {
+    async api(request, body, user = http === "" ? "" : "admin") {
       const [method, path] = request.split(" ");
       const response = await fetch(`${daemon.url}/kapacitor/v1${path}`, {
         method,

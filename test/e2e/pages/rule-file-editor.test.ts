@@ -181,7 +181,7 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     await apply(FILE.replace("< 5", "< 3"));
     await press(page, "Save");
     await press(page, "Save changes");
-    await page.locator(".conflict").getByText("disk_used < 3").waitFor();
+    await page.locator(".edit-conflict").getByText("disk_used < 3").waitFor();
     expect(await changesOf(folder)).toEqual([]);
   });
 

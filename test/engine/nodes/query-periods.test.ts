@@ -518,6 +518,7 @@ describe("after an outage of the source", () => {
       works: () => t.engine.works(),
       failure: (id) => t.engine.failure(id),
       failing: () => [],
+      isEnabled: () => true,
     });
     start(counting('"n" == 0'));
     await advance(12);

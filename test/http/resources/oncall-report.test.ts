@@ -109,7 +109,7 @@ test("suggests a delay for short alerts, as a valid change to the script", async
   const { status, body } = await ask("rota=storage&from=3h");
   expect(status).toBe(200);
   expect(body.title).toBe("3 alerts woke 1 person");
-  expect(body.lead).toBe("None was acknowledged. Ben slept.");
+  expect(body.lead).toBe("None was acknowledged. Ben was not paged by this rota at night.");
   expect(body.alerts).toHaveLength(3);
   expect(body.alerts[0]).toMatchObject({
     id: "db1",
@@ -159,7 +159,11 @@ test("suggests working hours for long alerts that resolved on their own", async 
 
 test("handles a quiet night, an unknown rota and invalid times", async () => {
   const ask = await world([]);
-  expect((await ask()).body).toMatchObject({ title: "Everybody slept", alerts: [], rules: [] });
+  expect((await ask()).body).toMatchObject({
+    title: "No rota paged anybody at night",
+    alerts: [],
+    rules: [],
+  });
   expect((await ask("rota=web")).status).toBe(404);
   expect((await ask("from=yesterday")).status).toBe(400);
   expect((await ask("from=1h&until=2h")).status).toBe(400);

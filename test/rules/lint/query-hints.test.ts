@@ -39,7 +39,7 @@ test("an error is named with its line; a good query has none", async () => {
           { status: 400 },
         )
       : Response.json({ status: "success", data: "sum(up)" });
-  const wrong = "invalid query: 1:5: parse error: unclosed left parenthesis";
+  const wrong = "invalid query: unclosed left parenthesis, in line 1 of the query at character 5";
   expect(await adviceOn("sum(")).toEqual([`task cpu, line 3: ${wrong}`]);
   expect(await adviceOn("sum(up)")).toEqual([]);
   expect(mock.questions.map(({ path }) => path)).toEqual([

@@ -276,7 +276,7 @@ export class Site {
   }
 }
 
-function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, config) {
+export function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, config) {
   return {
     incidents: new IncidentCache(),
     ...cluster,

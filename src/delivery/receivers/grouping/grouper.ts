@@ -162,11 +162,6 @@ export class Grouper {
     return (this.groupOf(record) ?? this.#groupFor(record, undefined)).policy;
   }
 
-  /** True if a later step of an escalation leaves without waiting for the timers. */
-  get hurriesSteps(): boolean {
-    return !this.#isUnrelated;
-  }
-
   /** Returns the `group_wait` of the record's route, or 0. */
   waitMsOf(record: LogRecord): number {
     return (this.groupOf(record) ?? this.#groupFor(record, undefined)).route?.waitMs ?? 0;
@@ -240,7 +235,7 @@ export class Grouper {
     const waitedMs = this.#clock.monoMs() - (group.expected.get(record) ?? 0);
     if (isAckNotice(notification) || urgency === "reassigned")
       this.#sendSoon(group, Math.max(GROUP_GATHER_MS, ACK_GATHER_MS - waitedMs));
-    else if (urgency !== undefined && !this.#isUnrelated) {
+    else if (urgency !== undefined && !this.isUnrelated) {
       const isGathering = group.cancelUrgentTimer !== undefined;
       if (group.beginStage(urgency, record.id, this.#clock.monoMs()) || isGathering)
         this.#sendSoon(group, STEP_GATHER_MS);
@@ -263,13 +258,13 @@ export class Grouper {
     group.cancelUrgentTimer = this.#clock.after(gatherMs, () => {
       group.cancelUrgentTimer = undefined;
       // The message starts a new interval, so whatever else waits leaves with it.
-      if (this.#isUnrelated && this.#dueMs(group) > 0) this.#arm(group);
+      if (this.isUnrelated && this.#dueMs(group) > 0) this.#arm(group);
       else this.#flush(group);
     });
   }
 
   /** True if the group is a contact method's default bundle, whose alerts are not one incident. */
-  get #isUnrelated(): boolean {
+  get isUnrelated(): boolean {
     const { burst, lastSent } = this.#deps.policy;
     return burst !== undefined || lastSent !== undefined;
   }
@@ -308,12 +303,12 @@ export class Grouper {
   dueMs(notification: Notification): number | undefined {
     const { place } = notification;
     if (!(place instanceof NotificationGroup)) return undefined;
-    return place.cancelUrgentTimer && !this.#isUnrelated ? 0 : this.#dueMs(place);
+    return place.cancelUrgentTimer && !this.isUnrelated ? 0 : this.#dueMs(place);
   }
 
   /** Returns when the message leaves for a record that is due at `dueMs`. Both are wall-clock ms. */
   sendsAtMs(record: LogRecord, dueMs: number, isLaterStep = false): number {
-    if (isLaterStep && !this.#isUnrelated) return Math.min(dueMs, this.sendsAtMs(record, dueMs));
+    if (isLaterStep && !this.isUnrelated) return Math.min(dueMs, this.sendsAtMs(record, dueMs));
     const clock = this.#clock;
     const group = this.groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;
@@ -493,7 +488,7 @@ export class Grouper {
     if (group === undefined) return undefined;
     const { topic } = this.#deps;
     const firing = () =>
-      (this.#isUnrelated ? [] : [...group.firing(), ...group.expected.keys()])
+      (this.isUnrelated ? [] : [...group.firing(), ...group.expected.keys()])
         .filter(({ latest }) => latest.level !== OK)
         .map(({ id }) => ({ topic, id }));
     return { ...this.#namesOf(group, record.tags), firing };
@@ -502,7 +497,7 @@ export class Grouper {
   /** See `Delivery.group`. */
   #whole(group: NotificationGroup, tags: Labels, sent: readonly Delivery[]) {
     const names = this.#namesOf(group, tags);
-    if (this.#isUnrelated) return { ...names, alerts: sent };
+    if (this.isUnrelated) return { ...names, alerts: sent };
     const { topic } = this.#deps;
     const recovered = () => [...(group.recovered ?? [])].map((id) => ({ topic, id }));
     return { ...names, alerts: this.#withOthers(group, sent), recovered };
