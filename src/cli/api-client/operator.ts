@@ -23,8 +23,7 @@ export async function findOperatorAccess(
   path: string,
 ): Promise<OperatorAccess | string | undefined> {
   const url = new URL(origin);
-  const found = await lookup(url.hostname.replace(/^\[|\]$/g, ""), { all: true }).catch(() => []);
-  const own = found.map(({ address }) => address).filter(isOwnAddress);
+  const own = (await addressesOf(url.hostname.replace(/^\[|\]$/g, ""))).filter(isOwnAddress);
   if (own.length === 0 || basename(path) !== OPERATOR_FILE) return undefined;
   let text: string;
   try {
@@ -42,6 +41,13 @@ export async function findOperatorAccess(
   if (address === undefined) return undefined;
   url.hostname = isIPv6(address) ? `[${address}]` : address;
   return { token: file.token, origin: url.origin };
+}
+
+/** `fetch` reaches `localhost` even on a host whose `/etc/hosts` lacks that name. */
+async function addressesOf(host: string): Promise<readonly string[]> {
+  const found = await lookup(host, { all: true }).catch(() => []);
+  if (found.length === 0 && host === "localhost") return ["127.0.0.1", "::1"];
+  return found.map(({ address }) => address);
 }
 
 function isOwnAddress(address: string): boolean {
