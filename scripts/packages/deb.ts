@@ -13,6 +13,11 @@ import { run } from "./run.ts";
  */
 export const EPOCH = 1;
 
+/** After a removal, `postinst` gets a former version too. Only `preinst` can tell that from an upgrade. */
+const MARKER = "/run/kapacitor-new-installation";
+const MARK_INSTALLATION = `[ "$1" != install ] || touch ${MARKER} || true\n`;
+const DETECT_UPGRADE = `if [ -e ${MARKER} ]; then is_upgrade=; else is_upgrade=\${2:-}; fi\nrm -f ${MARKER}\n`;
+
 export interface PackageInput {
   /** The root of the installed file tree. The control files are added to it. */
   readonly root: string;
@@ -45,13 +50,13 @@ Description: highly available alerting and on-call for InfluxDB and Prometheus
 `,
   );
   writeFileSync(join(control, "conffiles"), "/etc/logrotate.d/kapacitor\n");
-  const script = (name: string, when: string, body: string): void => {
+  const script = (name: string, when: string, body: string, first = ""): void => {
     const path = join(control, name);
-    writeFileSync(path, `#!/bin/sh\nset -e\n[ "$1" = ${when} ] || exit 0\n${body}`);
+    writeFileSync(path, `#!/bin/sh\nset -e\n${first}[ "$1" = ${when} ] || exit 0\n${body}`);
     chmodSync(path, 0o755);
   };
-  script("preinst", "upgrade", CHECK_SPACE);
-  script("postinst", "configure", makeUser + afterInstall);
+  script("preinst", "upgrade", CHECK_SPACE, MARK_INSTALLATION);
+  script("postinst", "configure", DETECT_UPGRADE + makeUser + afterInstall);
   script("prerm", "remove", beforeRemove);
   const path = join(folder, `kapacitor_${version}_${deb}.deb`);
   // Each further xz level saves 2% and takes twice as long. Debian supports zstd only from version

@@ -18,6 +18,7 @@ if ! ./files/usr/bin/kapacitor version >/dev/null; then
   exit 1
 fi
 [ -n "$prefix" ] || . ./check-space.sh
+if [ -e /usr/lib/systemd/system/kapacitor.service ]; then is_upgrade=yes; else is_upgrade=; fi
 mkdir -p "$prefix/"
 # A running program cannot be written over, but replaced.
 rm -f "$prefix/usr/bin/kapacitor"

@@ -56,6 +56,7 @@ cp -a ${root}/. %{buildroot}/
 ${CHECK_SPACE}
 ${makeUser}
 %post
+if [ "$1" = 1 ]; then is_upgrade=; else is_upgrade=yes; fi
 ${afterInstall}
 %preun
 [ "$1" = 0 ] || exit 0

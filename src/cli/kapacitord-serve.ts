@@ -41,6 +41,9 @@ export async function serve(loaded: LoadedConfig, options: ServeOptions): Promis
   const { shell } = options;
   const { file, level } = loaded.config.logging;
   const { LogWriter } = await import("#daemon/log/log-writer.ts");
+  const { rootWarning } = await import("#daemon/process/directory-problem.ts");
+  const warning = rootWarning(loaded.config.data_dir);
+  if (warning !== undefined) shell.err(`${warning}\n`);
   let writer: Writer;
   try {
     writer = LogWriter.open(options.clock, file, level);
@@ -129,7 +132,10 @@ async function serveWith(
         manager.stopping();
         return daemon.close();
       },
-      reload: () => daemon.reload(),
+      reload: () => {
+        writer.reopen();
+        return daemon.reload();
+      },
     },
     { clock: options.clock, log, ended: daemon.ended },
   );

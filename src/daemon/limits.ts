@@ -19,7 +19,7 @@ export const LOG_CLOSE_MS = 1000;
 export const LOG_VALUE_LENGTH_MAX = 64 * 1024;
 
 /** Timeout for a graceful shutdown, after which the process exits anyway. */
-export const STOP_TIME_MAX_MS = 30_000;
+export const STOP_TIME_MAX_MS = 40_000;
 
 /**
  * Statistics per write to the engine: large enough to be cheap, small enough not to delay other

@@ -20,6 +20,9 @@ export const EXEC_OUTPUT_MAX = 16_384;
  */
 export const EXEC_WAIT_MS = 20_000;
 
+/** How long a running program may take to finish when the server stops. */
+export const EXEC_DRAIN_MS_MAX = 15_000;
+
 /** A program is killed after this long, because it blocks the next one. */
 export const EXEC_MS_MAX = HOUR_MS;
 

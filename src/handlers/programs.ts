@@ -3,14 +3,15 @@
 import type { Subprocess } from "bun";
 import { type Clock, within } from "#lib/clock.ts";
 
-/** At shutdown, programs get SIGTERM after this long, and SIGKILL after as long again. */
+/** The time between SIGTERM and SIGKILL. */
 export const PROGRAM_GRACE_MS = 3_000;
 
-const running = new Set<Subprocess>();
+/** With the function that is called when the server begins to stop. */
+const running = new Map<Subprocess, () => void>();
 
 /** `program` must lead its own process group (`detached`). */
-export function trackProgram(program: Subprocess): void {
-  running.add(program);
+export function trackProgram(program: Subprocess, onShutdown: () => void): void {
+  running.set(program, onShutdown);
   void program.exited.then(() => running.delete(program));
 }
 
@@ -23,12 +24,20 @@ function killProcessGroup(leader: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Resolves when all programs have exited. */
-export async function endPrograms(clock: Clock): Promise<void> {
+const exits = (): Promise<unknown> => Promise.all(running.keys().map(({ exited }) => exited));
+
+/** Call it when the server begins to stop. Waits up to `waitMs` for the running programs. */
+export async function drainPrograms(clock: Clock, waitMs: number): Promise<void> {
+  for (const onShutdown of running.values()) onShutdown();
+  if (running.size > 0) await within(clock, waitMs, exits());
+}
+
+/** Stops the programs that are still running after `waitMs`. Resolves when all have exited. */
+export async function endPrograms(clock: Clock, waitMs: number): Promise<void> {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     if (running.size === 0) return;
-    await within(clock, PROGRAM_GRACE_MS, Promise.all([...running].map(({ exited }) => exited)));
-    for (const { pid } of running) killProcessGroup(pid, signal);
+    await within(clock, signal === "SIGTERM" ? waitMs : PROGRAM_GRACE_MS, exits());
+    for (const { pid } of running.keys()) killProcessGroup(pid, signal);
   }
-  await Promise.all([...running].map(({ exited }) => exited));
+  await exits();
 }

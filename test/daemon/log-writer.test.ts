@@ -1,7 +1,7 @@
 /** Log lines: form, destinations, threshold, sessions, and the bounded buffer. */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -143,6 +143,18 @@ describe("writing", () => {
       "msg=two service=x",
     ]);
     expect(statSync(path).mode & 0o777 & ~0o640).toBe(0);
+  });
+
+  test("a rotated file is reopened, also during a write", async () => {
+    const writer = LogWriter.open(clock, path, "DEBUG");
+    writer.log.info("one");
+    clock.advance(LOG_FLUSH_MS);
+    renameSync(path, `${path}.1`);
+    writer.reopen();
+    writer.log.info("two");
+    await writer.close();
+    expect(readFileSync(`${path}.1`, "utf8")).toEndWith("msg=one\n");
+    expect(lines()).toEqual([expect.stringMatching(/msg=two$/)]);
   });
 
   test("lines reach the file in order without a flush", async () => {

@@ -20,7 +20,7 @@ import {
   EXEC_WAIT_MS,
   PUBLISH_HOPS_MAX,
 } from "#handlers/limits.ts";
-import { endPrograms, PROGRAM_GRACE_MS } from "#handlers/programs.ts";
+import { drainPrograms, endPrograms, PROGRAM_GRACE_MS } from "#handlers/programs.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { delivery, event } from "../alert/support.ts";
 import { found, until } from "../support/until.ts";
@@ -175,7 +175,7 @@ describe("exec", () => {
     });
     expect(isRunning(pid)).toBe(true);
     const clock = new VirtualClock();
-    const ended = endPrograms(clock);
+    const ended = endPrograms(clock, PROGRAM_GRACE_MS);
     clock.advance(PROGRAM_GRACE_MS);
     await until("the first signal has had its time", async () => {
       clock.advance(PROGRAM_GRACE_MS);
@@ -225,6 +225,7 @@ describe("exec", () => {
     ["exit 1", { retry: true }, "retry"],
     ["exit 0", { retry: true }, "sent"],
     ["kill -9 $$", {}, "failed"],
+    ["kill $$", {}, "retry"],
   ] as const)("%s with the options %j is %s", async (text, options, kind) => {
     const outcome = await send(open("exec", { prog: script(text), ...options }, services()));
     expect(outcome.kind).toBe(kind);
@@ -272,6 +273,25 @@ describe("exec", () => {
       kind: "retry",
       error: "exec: the previous program is still running",
     });
+  });
+
+  test("a slow program does not count as delivered during a shutdown", async () => {
+    const begun = join(folder(), "begun");
+    const clock = new VirtualClock();
+    const handler = open(
+      "exec",
+      { prog: script(`touch ${begun}; sleep 100`) },
+      services({}, clock),
+    );
+    const sending = send(handler);
+    await until("the program runs", () => existsSync(begun));
+    const drained = drainPrograms(clock, EXEC_WAIT_MS);
+    clock.advance(EXEC_WAIT_MS);
+    await drained;
+    const ended = endPrograms(clock, 0);
+    clock.advance(0);
+    await ended;
+    expect((await sending).kind).toBe("retry");
   });
 
   test("an aborted send ends immediately", async () => {

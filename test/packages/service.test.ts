@@ -77,7 +77,7 @@ describeAsRoot("a service", "systemd-nspawn", () => {
 
   test("init fills in its configuration and starts it anew; it takes a HUP on a host without procps", () => {
     const before = state("MainPID");
-    expect(host.type("kapacitord init")).toContain("\nthe kapacitor service is running\nhttp://");
+    expect(host.type("kapacitord init")).toContain("\nthe kapacitor service is running\n");
     expect([state("ActiveState"), state("MainPID") === before]).toEqual(["active", false]);
     expect(host.type("dpkg -s procps || echo none")).toContain("none\n");
     host.type("systemctl reload kapacitor");
@@ -97,6 +97,45 @@ describeAsRoot("a service", "systemd-nspawn", () => {
     await write(1);
     await until("only the new one is told", () => told().at(-1) === "1" || told());
     expect(told()).toEqual(["0", "1"]);
+  });
+
+  test("root needs no credentials for the CLI, and other users are refused", () => {
+    expect(host.type("kapacitor list tasks")).toMatch(/^job +stream +enabled/m);
+    expect(host.type("kapacitorctl member list")).toContain("uninitialized");
+    expect(host.type("runuser -u nobody -- kapacitor list tasks || echo refused")).toEndWith(
+      "refused\n",
+    );
+  });
+
+  test("a restart lets a program finish, and runs one that takes too long again", async () => {
+    const log = (name: string) => {
+      const path = join(host.root, "var/log/kapacitor", name);
+      return existsSync(path) ? readFileSync(path, "utf8") : "";
+    };
+    const rule = (name: string, wait: string) => {
+      const program = `cd /var/log/kapacitor; echo begun >> ${name}; ${wait}; echo sent >> ${name}`;
+      const script = `stream|from().measurement('job')|alert().crit(lambda: TRUE).stateChangesOnly()
+        .exec('sh', '-c', '${program}')`;
+      writeFileSync(join(host.root, "root/exec.tick"), script);
+      host.type(`kapacitor define ${name} -tick exec.tick -dbrp d.r && kapacitor enable ${name}`);
+    };
+    rule("slow", "sleep 12");
+    rule("hung", "[ $(wc -l < hung) = 2 ] || sleep 600");
+    await write(1);
+    await until("both have begun", () => log("slow") !== "" && log("hung") !== "");
+    host.type("systemctl restart kapacitor");
+    await until("the retry", () => log("hung").includes("sent") || log("hung"));
+    expect([log("slow"), log("hung")]).toEqual(["begun\nsent\n", "begun\nbegun\nsent\n"]);
+    host.type("kapacitor delete tasks slow hung");
+  });
+
+  test("a run as root warns that it takes over the service's files", () => {
+    host.type("systemctl stop kapacitor");
+    const said = host.type("timeout 5 kapacitord || true");
+    expect(said).toContain("warning: the server is running as root");
+    host.type(/run: (chown .*)/.exec(said)[1]);
+    host.type("systemctl start kapacitor");
+    expect(state("ActiveState")).toBe("active");
   });
 
   test("further members run by their number, with directories of their own", () => {
@@ -139,11 +178,25 @@ describeAsRoot("a service", "systemd-nspawn", () => {
     expect([state("ActiveState"), state("MainPID") === before]).toEqual(["active", false]);
   });
 
+  test.each([
+    ["disable", "disabled"],
+    ["mask", "masked"],
+  ])("after systemctl %s, an upgrade leaves the service %s and stopped", (command, expected) => {
+    host.type(`systemctl ${command} --now kapacitor && dpkg -i later.deb`);
+    expect([state("UnitFileState"), state("ActiveState")]).toEqual([expected, "inactive"]);
+    host.type("systemctl unmask kapacitor && systemctl enable --now kapacitor");
+  });
+
   test("removed it stops, and leaves its data", () => {
     host.type("apt remove kapacitor");
     const journal = host.type("journalctl --no-pager -n 80 -u kapacitor -u kapacitor@2");
     expect(state("ActiveState"), journal).toBe("inactive");
     expect(host.type("systemctl list-units --no-legend 'kapacitor*'"), journal).toBe("");
     expect(existsSync(join(host.root, "var/lib/kapacitor/kapacitor.db"))).toBe(true);
+  });
+
+  test("an installation after a removal enables and starts the service", () => {
+    host.type("dpkg -i later.deb");
+    expect([state("UnitFileState"), state("ActiveState")]).toEqual(["enabled", "active"]);
   });
 });

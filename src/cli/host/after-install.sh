@@ -1,4 +1,5 @@
 # Makes the daemon's directories, and (re)starts the service where systemd runs. Part of deb, rpm, install.sh and `kapacitord unit -install`.
+# The caller sets is_upgrade, which is empty for a new installation. An upgrade restarts only what is running, and enables nothing.
 for directory in /var/lib/kapacitor /var/log/kapacitor; do
   mkdir -p "$directory"
   # The data of an installation before this one may belong to another number.
@@ -32,13 +33,13 @@ if command -v systemctl >/dev/null 2>&1; then
   done
   if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
-    systemctl enable kapacitor.service
-    systemctl restart kapacitor.service || echo "kapacitor failed to start; see journalctl -u kapacitor" >&2
-    # Further members of this host, one after the other.
-    for member in $(systemctl list-units --plain --no-legend --state=active 'kapacitor@*.service' | cut -d ' ' -f 1); do
+    if [ -z "$is_upgrade" ] && systemctl enable kapacitor.service; then new=kapacitor.service; else new=; fi
+    running=$(systemctl list-units --plain --no-legend --state=active kapacitor.service 'kapacitor@*.service' | cut -d ' ' -f 1)
+    # The members of this host, one after the other.
+    for member in $(printf '%s\n' $new $running | LC_ALL=C sort -u); do
       systemctl restart "$member" || echo "$member failed to start; see journalctl -u $member" >&2
     done
-  else
+  elif [ -z "$is_upgrade" ]; then
     systemctl enable kapacitor.service >/dev/null 2>&1 || true
   fi
 fi

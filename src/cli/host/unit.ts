@@ -1,6 +1,6 @@
 /** `kapacitord unit`: prints or installs the systemd service. */
 
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
 import { SYSTEM_FILE, systemErrorText } from "#config/find-file.ts";
 import type { Parsed } from "../arguments/definitions.ts";
@@ -54,13 +54,14 @@ export function unit(args: Parsed<typeof UNIT_ARGS>, program: string | undefined
 
 function installUnit(service: ServiceUnit): string {
   if (process.getuid?.() !== 0) throw new UnitError("only root can install a service: use sudo");
+  const isUpgrade = existsSync(`${UNIT_DIRECTORY}/kapacitor.service`);
   writeSystemFile(CONFIG_TEMPLATE, initialConfig(PACKAGED));
   writeSystemFile(`${UNIT_DIRECTORY}/kapacitor.service`, printServiceUnit(service));
   writeSystemFile(
     `${UNIT_DIRECTORY}/kapacitor@.service`,
     printServiceUnit({ ...service, isTemplate: true }),
   );
-  const script = HOST_SCRIPTS.makeUser + HOST_SCRIPTS.afterInstall;
+  const script = `is_upgrade=${isUpgrade ? "yes" : ""}\n${HOST_SCRIPTS.makeUser}${HOST_SCRIPTS.afterInstall}`;
   const ran = Bun.spawnSync(["sh", "-e", "-c", script], { stdout: "pipe", stderr: "pipe" });
   const output = `${ran.stdout}${ran.stderr}`.trim();
   if (!ran.success)

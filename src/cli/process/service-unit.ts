@@ -3,8 +3,8 @@
 /** These variables would change what the executable does; see `bun --help`. */
 const NEVER_SET = ["BUN_BE_BUN", "BUN_OPTIONS"] as const;
 
-/** A leaving member spends up to 10 s on its handoff before it shuts down. */
-const STOP_SECONDS = 30;
+/** Longer than the daemon's own limit, `STOP_TIME_MAX_MS`. */
+const STOP_SECONDS = 45;
 
 /**
  * systemd restarts the daemon if its event loop stalls this long. A full garbage collection can
@@ -70,6 +70,8 @@ ExecReload=/bin/sh -c 'kill -HUP $$MAINPID'
 UnsetEnvironment=${NEVER_SET.join(" ")}
 Restart=on-failure
 RestartSec=${RESTART_SECONDS}
+# Only the daemon gets SIGTERM, so that exec handlers can finish and UDFs can save their state.
+KillMode=mixed
 TimeoutStopSec=${STOP_SECONDS}
 LimitNOFILE=65536
 ${HARDENING}

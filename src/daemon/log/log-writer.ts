@@ -10,6 +10,7 @@
 import { closeSync, mkdirSync, openSync, write, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { type Cancel, type Clock, within } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
 import { AUDIT_SERVICE, type Log, type LogEntry, type LogLevel, logTo } from "#lib/log.ts";
 import {
   LOG_BUFFER_BYTES_MAX,
@@ -35,14 +36,22 @@ export function levelAtLeast(level: LogLevel, minimum: LogLevel): boolean {
   return RANK[level] >= RANK[minimum];
 }
 
+function openFile(path: string): number {
+  mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
+  return openSync(path, "a", FILE_MODE);
+}
+
 export class LogWriter {
   /** Logs through this writer. */
   readonly log: Log;
   /** Applied to the texts of warnings and errors. */
   reword: ((message: string) => string) | undefined;
   readonly #clock: Clock;
-  readonly #file: number;
-  readonly #ownsFile: boolean;
+  #file: number;
+  /** Unset for standard output and standard error. */
+  readonly #path: string | undefined;
+  /** Descriptors from before `reopen`, which the pending write may still use. */
+  readonly #replaced: number[] = [];
   readonly #sessions = new Set<(entry: StampedEntry) => void>();
   readonly #recent = new RecentEntries();
   #threshold: LogLevel;
@@ -59,10 +68,10 @@ export class LogWriter {
   #closed = false;
   #whenIdle: (() => void) | undefined;
 
-  private constructor(clock: Clock, output: { file: number; owns: boolean }, threshold: LogLevel) {
+  private constructor(clock: Clock, output: { file: number; path?: string }, threshold: LogLevel) {
     this.#clock = clock;
     this.#file = output.file;
-    this.#ownsFile = output.owns;
+    this.#path = output.path;
     this.#threshold = threshold;
     this.log = logTo((entry) => this.#take(entry));
   }
@@ -73,11 +82,22 @@ export class LogWriter {
    */
   static open(clock: Clock, destination: string, level: string): LogWriter {
     const threshold = parseLogLevel(level) ?? "debug";
-    if (destination === "STDERR") return new LogWriter(clock, { file: 2, owns: false }, threshold);
-    if (destination === "STDOUT") return new LogWriter(clock, { file: 1, owns: false }, threshold);
-    mkdirSync(dirname(destination), { recursive: true, mode: DIRECTORY_MODE });
-    const file = openSync(destination, "a", FILE_MODE);
-    return new LogWriter(clock, { file, owns: true }, threshold);
+    if (destination === "STDERR") return new LogWriter(clock, { file: 2 }, threshold);
+    if (destination === "STDOUT") return new LogWriter(clock, { file: 1 }, threshold);
+    return new LogWriter(clock, { file: openFile(destination), path: destination }, threshold);
+  }
+
+  /** Opens the file again, because it may have been rotated. Keeps the old one if that fails. */
+  reopen(): void {
+    if (this.#path === undefined || this.#closed) return;
+    try {
+      const file = openFile(this.#path);
+      if (this.#writing === undefined) closeSync(this.#file);
+      else this.#replaced.push(this.#file);
+      this.#file = file;
+    } catch (error) {
+      this.log.error("failed to reopen the log file", { err: errorMessage(error) });
+    }
   }
 
   get level(): LogLevel {
@@ -129,7 +149,7 @@ export class LogWriter {
     }
     this.flush();
     this.#sessions.clear();
-    if (this.#ownsFile) closeSync(this.#file);
+    if (this.#path !== undefined) closeSync(this.#file);
   }
 
   #take(entry: LogEntry): void {
@@ -175,6 +195,7 @@ export class LogWriter {
 
   #writeRest(chunk: Buffer): void {
     write(this.#file, chunk, this.#written, chunk.length - this.#written, null, (error, count) => {
+      for (const file of this.#replaced.splice(0)) closeSync(file);
       if (this.#writing !== chunk) return;
       if (error === null) this.#written += count;
       else if (error.code === "EAGAIN") {

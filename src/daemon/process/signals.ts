@@ -2,8 +2,8 @@
  * Handles operating system signals.
  *
  * TERM and INT start a graceful shutdown. A second signal or a timeout ends the process
- * immediately. HUP reloads the live settings, sideload sources and the load directory. A HUP during
- * a reload queues one more reload.
+ * immediately. HUP reopens the log, and reloads the live settings, sideload sources and the load
+ * directory. A HUP during a reload queues one more reload.
  */
 
 import type { Clock } from "#lib/clock.ts";

@@ -14,7 +14,6 @@ import { byteSize } from "#config/sections/shared.ts";
 import type { DeliveryLimits } from "#delivery/limits.ts";
 import { AlertService } from "#delivery/service/alert-service.ts";
 import type { DeliveryLinks } from "#delivery/service/links.ts";
-import { endPrograms } from "#handlers/programs.ts";
 import { AlertRates } from "#health/alert-rates.ts";
 import type { WatchedAlerts } from "#health/self-monitoring.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -75,7 +74,6 @@ export function openAlerting(
   };
   const history = openLocalHistory(base, services);
   closers.push(() => history.close());
-  closers.push(() => endPrograms(clock));
   const rates = new AlertRates(clock);
   const eventListeners: EventListener[] = [(event, level) => rates.record(event, level)];
   const alerts = openAlerts(base, services, { history, eventListeners }, ports);

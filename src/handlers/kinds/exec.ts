@@ -3,7 +3,7 @@
  * shown only if it fails.
  *
  * A failed program is not rerun, because it may have had side effects. Exit code 75 or the `retry`
- * option requests a retry.
+ * option requests a retry, and so does SIGTERM, which comes from a shutdown.
  *
  * A slow program is not interrupted: after a while its event counts as sent. The next program
  * starts when the slow one has exited.
@@ -24,6 +24,8 @@ import { defineService } from "../service.ts";
 
 /** `EX_TEMPFAIL` of sysexits.h: a temporary failure, try again later. */
 const EXIT_TEMPORARY_FAILURE = 75;
+/** The exit status after SIGTERM. */
+const EXIT_TERMINATED = 143;
 
 export const exec = defineService({
   kind: "exec",
@@ -41,7 +43,7 @@ export const exec = defineService({
       property: { read: (call) => unlessEmpty(strings(call.args).slice(1)) },
     }),
     retry: option.flag(
-      "Retry the program after any non-zero exit code. By default, it is retried only after exit code 75.",
+      "Retry the program after any non-zero exit code. By default, it is retried only after exit code 75 or SIGTERM.",
     ),
   },
   isForPrograms: true,
@@ -74,7 +76,8 @@ class Program implements Handler {
       const before = await Promise.race([this.#ended, interrupted.promise]);
       if (signal.aborted) return { kind: "retry", error: errorMessage(signal.reason) };
       if (before === "late") return { kind: "retry", error: STILL_RUNNING };
-      const outcome = this.#run(json);
+      // A shutdown may kill the program, so its event must not count as sent then.
+      const outcome = this.#run(json, cancel);
       const first = await Promise.race([outcome, interrupted.promise]);
       if (first === "aborted") return { kind: "retry", error: errorMessage(signal.reason) };
       if (first !== "late") return first;
@@ -86,7 +89,7 @@ class Program implements Handler {
     }
   }
 
-  async #run(input: string): Promise<Outcome> {
+  async #run(input: string, onShutdown: () => void): Promise<Outcome> {
     try {
       const child = Bun.spawn([...this.#command], {
         stdin: new TextEncoder().encode(input),
@@ -100,7 +103,7 @@ class Program implements Handler {
         killSignal: "SIGKILL",
       });
       this.#ended = child.exited;
-      trackProgram(child);
+      trackProgram(child, onShutdown);
       // Background children may keep the output pipes open after the program exits.
       const outputs = Promise.allSettled([readStart(child.stdout), readStart(child.stderr)]);
       const code = await child.exited;
@@ -108,7 +111,8 @@ class Program implements Handler {
       const texts = (await outputs).map((one) => (one.status === "fulfilled" ? one.value : ""));
       const output = redactSecrets(texts.join("").trim(), secretsOf(this.#command.slice(1)));
       const error = `exec command failed: exit status ${code}, output: ${output}`;
-      const isRetried = this.#retriesAll || code === EXIT_TEMPORARY_FAILURE;
+      const isRetried =
+        this.#retriesAll || code === EXIT_TEMPORARY_FAILURE || code === EXIT_TERMINATED;
       return { kind: isRetried ? "retry" : "failed", error };
     } catch (error) {
       return { kind: "rejected", error: `exec command failed: ${errorMessage(error)}` };
