@@ -104,6 +104,10 @@ export class GapRepair {
         );
         for (const { member, sharing } of equal) replica.input?.assume(member, sharing);
         replicas.refresh(replica);
+        // While this member was down, a peer without data may have reported that no data comes.
+        const unfed =
+          replica.isStarting && replica.task.usesClock && equal.find((peer) => !peer.hasInput);
+        if (unfed && replica.hasInput) void this.#deps.syncTopics(unfed.member);
         const ahead = equal.filter((peer) => replica.gainsFrom(peer, nowMs));
         findings.push({ replica, ahead: ahead.sort(bestFirst) });
       }

@@ -11,6 +11,7 @@ import { basename, extname, join, relative } from "node:path";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
+import { WrittenScalar } from "#lib/formats/written-scalar.ts";
 import { parseYamlInPieces } from "#lib/formats/yaml.ts";
 import { SIDELOAD_BYTES_MAX, SIDELOAD_FILE_BYTES_MAX, SIDELOAD_FILES_MAX } from "./limits.ts";
 
@@ -102,9 +103,15 @@ function parseJsonFile(path: string, text: string): unknown {
   return parsed.value;
 }
 
+/** The script decides whether a value is a string, and a string must stay as it was typed. */
+function keepText(value: unknown, text: string): unknown {
+  const isPlain = value === null || typeof value === "string" || String(value) === text;
+  return isPlain ? value : new WrittenScalar(value, text);
+}
+
 function* parseYamlFile(path: string, text: string): Generator<undefined, unknown> {
   try {
-    return yield* parseYamlInPieces(text);
+    return yield* parseYamlInPieces(text, keepText);
   } catch (error) {
     throw new Error(`sideload: failed to read ${path}: ${errorMessage(error)}`);
   }

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import type { SideloadFiles, SideloadSource } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import type { PartProblem, ReportsProblems } from "#lib/problems.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { readDirectory, readDocument, type SideloadMap } from "./sideload-files.ts";
 
@@ -23,9 +24,11 @@ interface Shared {
   files: SideloadMap;
   version: number;
   users: number;
+  /** Why the last reload has failed. */
+  error?: string | undefined;
 }
 
-export class SideloadSources implements SideloadSource {
+export class SideloadSources implements SideloadSource, ReportsProblems {
   readonly #options: SideloadOptions;
   readonly #open = new Map<string, Shared>();
 
@@ -61,11 +64,21 @@ export class SideloadSources implements SideloadSource {
       try {
         shared.files = await this.#read(shared.source);
         shared.version++;
+        shared.error = undefined;
       } catch (error) {
+        shared.error = errorMessage(error);
         errors.push(error);
       }
     }
     if (errors.length > 0) throw errors[0];
+  }
+
+  /** One problem for all sources, because a source's URL may have secrets. Its error has none. */
+  problems(): readonly PartProblem[] {
+    const errors = [...this.#open.values()].flatMap(({ error }) => error ?? []);
+    if (errors.length === 0) return [];
+    const problem = `could not be reloaded, so rules keep its old values until the next reload: ${errors[0]}`;
+    return [{ name: "sideload", subject: "A sideload source", problem }];
   }
 
   async #read(source: string): Promise<SideloadMap> {

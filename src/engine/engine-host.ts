@@ -7,6 +7,7 @@ import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
+import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Result } from "#model/result.ts";
 import type { Series } from "#model/series.ts";
@@ -272,6 +273,14 @@ export class InProcessEngine implements EngineHost, KafkaEngine {
       // A replay of the partition would bring the alert back.
       running.pipeline.kafka?.saveSoon(running.dbrps);
     });
+  }
+
+  endGroups({ db, rp }: Dbrp, messageOf: (group: Group) => string | undefined): void {
+    for (const task of this.#master.tasks()) {
+      const reads = task.dbrps.some((one) => one.db === db && one.rp === rp);
+      if (reads && task.definition.type === "stream")
+        task.betweenMessages(() => task.pipeline.endGroups(messageOf));
+    }
   }
 
   /** Like `forgetAlert`, but it waits for a task that has yet to start from its snapshot. */

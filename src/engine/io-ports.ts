@@ -324,6 +324,8 @@ export interface PointSink {
   readonly counters: PointSinkCounters;
   /** Buffers one line, without its newline. Returns false if it was dropped. Never blocks. */
   add(target: PointTarget, line: string): boolean;
+  /** The lines that wait because InfluxDB does not accept them, oldest first. */
+  held(): readonly (readonly [PointTarget, readonly string[]])[];
   /** Flushes the buffer, with a timeout. */
   close(): Promise<void>;
 }
@@ -449,6 +451,8 @@ export interface UdfReceiver {
   batch(batch: UdfBatch): void;
   /** The UDF has sent all output and exited. No more calls follow. */
   ended(): void;
+  /** The UDF has rejected its saved state, and starts without it. */
+  stateRejected(error: Error): void;
   /** The UDF has accepted its options and state, and is ready for points. */
   ready(): void;
   /**

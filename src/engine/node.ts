@@ -29,6 +29,7 @@ import type { OutgoingBatch } from "./batches/batch-gate.ts";
 import type { ClosingWindow } from "./batches/closing-window.ts";
 import type { QueryReport } from "./batches/query-report.ts";
 import type { PointFilter } from "./filters/point-filters.ts";
+import type { AbsenceReporter, FormerGroups } from "./groups/former-groups.ts";
 import type { GroupCounts } from "./groups/group-counts.ts";
 import type { GroupState } from "./groups/group-state.ts";
 import type { GroupTable } from "./groups/group-table.ts";
@@ -64,6 +65,8 @@ export interface GroupKeeper {
   needs(group: Group): boolean;
   /** True if `id` is the event ID of the group's alert. */
   hasAlertId?(group: Group, id: string): boolean;
+  /** Drops the groups for which there is a message, and resolves their alerts with it. */
+  endGroups?(messageOf: (group: Group) => string | undefined): void;
 }
 
 /** What a running node may use from its task and the engine. Each node has its own context. */
@@ -81,6 +84,8 @@ export interface NodeContext {
   readonly kafka: KafkaPartitions | undefined;
   /** Shared by all nodes of the task. */
   readonly closingWindow: ClosingWindow;
+  /** For a node that reports silent groups. Call it during `start`. */
+  formerGroups(reporter: AbsenceReporter): FormerGroups;
   /** A filter that all tasks of the engine share, released when the task stops. */
   filter(expression: Expression): PointFilter;
   /** The type of the incoming edges. For a source, it is the type of its output. */

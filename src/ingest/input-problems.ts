@@ -1,15 +1,9 @@
 /** Tracks the sources that an input currently cannot read, for health alerts. */
 
-export interface InputProblem {
-  /** The source's display name. */
-  readonly name: string;
-  readonly problem: string;
-  /** True if rules miss data that no other member evaluates in their place. */
-  readonly isBlind?: boolean;
-}
+import type { PartProblem } from "#lib/problems.ts";
 
 export class InputProblems {
-  readonly #problems = new Map<string, InputProblem>();
+  readonly #problems = new Map<string, PartProblem>();
 
   /** Sets a source's problem. `undefined` clears it. */
   set(name: string, problem: string | undefined, isBlind = false): void {
@@ -26,7 +20,7 @@ export class InputProblems {
     this.#problems.clear();
   }
 
-  list(): readonly InputProblem[] {
+  list(): readonly PartProblem[] {
     return [...this.#problems.values()];
   }
 }

@@ -163,3 +163,12 @@ export const HISTOGRAM_BUCKETS_MAX = 1_000;
 export const ATTRIBUTE_DEPTH_MAX = 32;
 /** A resource's attribute is cut to this length in `target_info`. A command line can be very long. */
 export const TARGET_INFO_LENGTH_MAX = 1_000;
+
+/** A listener that cannot be opened, or a service discovery that has failed, is tried again after this long. */
+export const INPUT_RETRY_MS = 10_000;
+
+/** Target files are read at least this often. */
+export const TARGET_FILE_POLL_MS = 5_000;
+
+/** The alerts of a target that is no longer listed end after one more refresh interval and this long. */
+export const RETIRED_TARGET_MS = 15_000;

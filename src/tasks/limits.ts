@@ -15,3 +15,6 @@ export const KEYS_AT_ONCE = 1_000;
  * slice in memory. One script can have 8 Mi characters.
  */
 export const SLICE_LENGTH_MAX = 256 * 1024;
+
+/** A stored task that cannot start is tried again after this long. */
+export const START_RETRY_MS = 30_000;

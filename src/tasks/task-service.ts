@@ -12,6 +12,7 @@
 import { notFromRule } from "#definitions/rule-origin.ts";
 import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
 import { dotOfScript } from "#engine/runtime/dot.ts";
+import { sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { KeyedLock } from "#lib/keyed-lock.ts";
@@ -28,6 +29,7 @@ import { checkPartitions, checkScript, dbrpsOfChanged, dbrpsOfNew } from "./defi
 import type { DefinitionError } from "./definition-set.ts";
 import { checkId } from "./ids.ts";
 import { deleteInlineTopics } from "./inline-topics.ts";
+import { START_RETRY_MS } from "./limits.ts";
 import type { Replicate, StartCheck, TaskServices } from "./ports.ts";
 import { untilStored } from "./running-jobs.ts";
 import { succeed } from "./succession.ts";
@@ -70,6 +72,9 @@ export class TaskService {
   readonly #index: TaskIndex;
   readonly #rows: SharedTaskRows;
   readonly #batch: TaskBatch;
+  /** The tasks that were valid when they were stored, and whose last start has failed. */
+  readonly #unstarted = new Set<string>();
+  #isRetryDue = false;
 
   constructor(given: TaskServices) {
     this.#index = new TaskIndex(given.store);
@@ -306,6 +311,36 @@ export class TaskService {
     const { log } = this.#services;
     if (error === "") log.debug("task started", { task: id, type });
     else log.error("failed to start task", { task: id, err: error });
+  }
+
+  /** Starts the tasks that could not start, because a UDF or a sideload source may be back. Never rejects. */
+  async retryStarts(): Promise<void> {
+    const { ending, log, shared } = this.#services;
+    for (const id of [...this.#unstarted]) {
+      const retry = async (): Promise<void> => {
+        const task = this.get(id);
+        const isOurs = task?.cluster === undefined || this.#rows.isStarted(id);
+        if (!this.#unstarted.delete(id) || ending.aborted || !isOurs) return;
+        if (task?.status !== "enabled" || this.isExecuting(id)) return;
+        if ((await this.#start(task, "as stored")) !== "") return;
+        log.info("task started", { task: id });
+        shared.runners.report();
+      };
+      await this.#lock.run([id], retry).catch((error: unknown) => {
+        log.error("failed to start task", { task: id, err: errorMessage(error) });
+      });
+    }
+  }
+
+  #retryLater(id: string): void {
+    this.#unstarted.add(id);
+    if (this.#isRetryDue) return;
+    this.#isRetryDue = true;
+    const { clock, ending } = this.#services;
+    void sleep(clock, START_RETRY_MS, ending).then(() => {
+      this.#isRetryDue = false;
+      return this.retryStarts();
+    });
   }
 
   /** Stores the error of a task that the engine has stopped. Never rejects. */
@@ -584,6 +619,8 @@ export class TaskService {
   async #start(task: StoredTask, check: StartCheck, script?: ScriptResult): Promise<string> {
     await this.#services.refreshStates();
     const error = await this.#launch(task, check, { script });
+    if (error !== "" && check === "as stored") this.#retryLater(task.id);
+    else this.#unstarted.delete(task.id);
     if (task.error !== error) await this.#saveError(task, error);
     return error;
   }

@@ -14,9 +14,12 @@ export const BEHIND_BYTES = 4 * 1024 * 1024;
 /** Batched writes are flushed at this size. */
 export const WRITE_BYTES = 64 * 1024;
 
-/** How long startup waits for a UDF's socket to appear, and the retry interval. */
-export const SOCKET_WAIT_MS = 60_000;
-export const SOCKET_RETRY_MS = 250;
+/** How long startup waits for the UDFs to respond. The rules of a slower one start later. */
+export const INFO_WAIT_MS = 5_000;
+
+/** The first and the longest pause between attempts to start a UDF that has never responded. */
+export const INFO_RETRY_MS = 250;
+export const INFO_RETRY_MAX_MS = 30_000;
 
 /**
  * How long a UDF may take to exit after its input ends, before it is killed. Stopping a task waits

@@ -48,6 +48,9 @@ export class RunningUdf implements OpenUdf {
   #bufferedBytes = 0;
   readonly #ready = Promise.withResolvers<void>();
   #isOver = false;
+  #isClosed = false;
+  /** True while a failure of the connection counts as a rejection of the saved state. */
+  #isRestoring = false;
 
   constructor(address: Address, options: ConnectionOptions, spec: UdfSpec, events: RunningEvents) {
     this.#events = events;
@@ -61,7 +64,9 @@ export class RunningUdf implements OpenUdf {
           events.gone();
           events.receiver.ended();
         },
-        failed: (error) => this.#failed(error),
+        failed: (error) => {
+          if (!this.#isRestoring) this.#failed(error);
+        },
         drained: () => events.moved(),
       });
     this.#cancelStart =
@@ -110,6 +115,7 @@ export class RunningUdf implements OpenUdf {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.#cancelStart();
     if (this.#connection === undefined) this.#isOver = true;
     await this.#connection?.close();
@@ -120,24 +126,38 @@ export class RunningUdf implements OpenUdf {
     if (this.#isOver || this.#connection !== undefined) return;
     const connection = this.#open();
     this.#connection = connection;
-    this.#begin(connection).then(this.#ready.resolve, this.#ready.reject);
+    this.#begin(connection, this.#spec.state).then(this.#ready.resolve, this.#ready.reject);
   }
 
-  async #begin(connection: UdfConnection): Promise<void> {
-    const { state } = this.#spec;
+  async #begin(connection: UdfConnection, state: Uint8Array): Promise<void> {
     const init = await connection.call("init", initRequest(this.#spec));
     if (init.error !== undefined)
       throw new InvalidOptionsError(`failed to initialize processes ${init.error}`);
-    if (state.length > 0) {
-      const restore = await connection.call("restore", restoreRequest(state));
-      if (restore.error !== undefined)
-        throw new Error(`error restoring snapshot: ${restore.error}`);
+    const rejection = state.length > 0 ? await this.#restore(connection, state) : undefined;
+    if (rejection !== undefined) {
+      if (this.#isClosed) throw rejection;
+      this.#events.receiver.stateRejected(rejection);
+      // The old instance may have taken a part of the state.
+      this.#connection = this.#open();
+      return this.#begin(this.#connection, new Uint8Array());
     }
     const buffered = this.#buffered ?? [];
     this.#buffered = undefined;
     this.#bufferedBytes = 0;
     for (const bytes of buffered) connection.write(bytes);
     this.#events.receiver.ready();
+  }
+
+  /** Returns the error if the UDF rejects the state or crashes on it. The connection is closed then. */
+  async #restore(connection: UdfConnection, state: Uint8Array): Promise<Error | undefined> {
+    this.#isRestoring = true;
+    const error = await connection.call("restore", restoreRequest(state)).then(
+      (reply) => (reply.error === undefined ? undefined : new Error(reply.error)),
+      (failure: Error) => failure,
+    );
+    if (error !== undefined) connection.fail(error);
+    this.#isRestoring = false;
+    return error;
   }
 
   /** Handles a failure of either the connection or the initialization. */

@@ -2,16 +2,18 @@
  * Manages the configured user-defined functions and their running instances.
  *
  * At startup, each UDF is queried for its edge types and options, which are needed to validate
- * scripts. Every node gets its own process or socket connection.
+ * scripts. One that fails is reported, and queried again. Every node gets its own process or socket connection.
  */
 
 import type { OpenUdf, UdfInfo, UdfReceiver, UdfSource, UdfSpec } from "#engine/io-ports.ts";
-import { type Clock, sleep } from "#lib/clock.ts";
-import { errorCode, errorMessage } from "#lib/errors.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { type Clock, sleep, within } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import type { PartProblem, ReportsProblems } from "#lib/problems.ts";
 import type { Address } from "./channel.ts";
 import { UdfConnection } from "./connection.ts";
-import { SOCKET_RETRY_MS, SOCKET_WAIT_MS } from "./limits.ts";
+import { INFO_RETRY_MAX_MS, INFO_RETRY_MS, INFO_WAIT_MS } from "./limits.ts";
 import { infoRequest } from "./requests.ts";
 import { RunningUdf } from "./running-udf.ts";
 
@@ -32,7 +34,12 @@ export interface UdfsOptions {
   readonly log: Log;
 }
 
-export class Udfs implements UdfSource {
+export class Udfs implements UdfSource, ReportsProblems {
+  /** The edge types and options of the UDFs that have responded. */
+  readonly infos = new Map<string, UdfInfo>();
+  readonly #errors = new Map<string, string>();
+  readonly #listeners: ((name: string, info: UdfInfo) => void)[] = [];
+  readonly #stop = new AbortController();
   readonly #options: UdfsOptions;
   readonly #running = new Set<RunningUdf>();
   /** Resolved when no UDF applies backpressure any more. */
@@ -42,20 +49,31 @@ export class Udfs implements UdfSource {
     this.#options = options;
   }
 
-  /** Queries every UDF for its edge types and options. Rejects if any of them fails to respond. */
-  async infos(): Promise<ReadonlyMap<string, UdfInfo>> {
-    const infos = new Map<string, UdfInfo>();
-    for (const name of this.#options.functions.keys()) {
-      try {
-        infos.set(name, await this.#info(name));
-      } catch (error) {
-        const why = errorMessage(error);
-        throw new Error(`udf: failed to load process info for ${JSON.stringify(name)}: ${why}`, {
-          cause: error,
-        });
-      }
-    }
-    return infos;
+  /** Queries every UDF, and waits a few seconds at most for the first attempts. Never rejects. */
+  async load(): Promise<void> {
+    const { clock, functions } = this.#options;
+    const attempts = [...functions.keys()].map(async (name) => {
+      this.#errors.set(name, "it does not respond");
+      if (!(await this.#tryToLoad(name))) void this.#keepTrying(name);
+    });
+    if (attempts.length > 0) await within(clock, INFO_WAIT_MS, Promise.all(attempts));
+  }
+
+  /** Calls the listener for each UDF that responds from now on. */
+  onLoad(listener: (name: string, info: UdfInfo) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  problems(): readonly PartProblem[] {
+    return [...this.#errors].map(([name, error]) => ({
+      name: `udf:${name}`,
+      subject: `The UDF ${name}`,
+      problem: `cannot start, so the rules that use it do not run: ${error}`,
+    }));
+  }
+
+  close(): void {
+    this.#stop.abort();
   }
 
   open(spec: UdfSpec, receiver: UdfReceiver): OpenUdf {
@@ -90,20 +108,33 @@ export class Udfs implements UdfSource {
     this.#behind = undefined;
   }
 
-  /** Waits for a missing socket, because the UDF's service may be starting at the same time. */
-  async #info(name: string): Promise<UdfInfo> {
-    const { clock, log } = this.#options;
-    const untilMs = clock.monoMs() + SOCKET_WAIT_MS;
-    for (let isFirst = true; ; isFirst = false) {
-      try {
-        return await this.#requestInfo(name);
-      } catch (error) {
-        const { socket } = this.#settings(name);
-        if (socket === "" || !isAbsent(error) || clock.monoMs() >= untilMs) throw error;
-        if (isFirst) log.warn("waiting for the socket of a UDF", { udf: name, socket });
-        await sleep(clock, SOCKET_RETRY_MS);
-      }
+  async #keepTrying(name: string): Promise<void> {
+    const { signal } = this.#stop;
+    for (let attempt = 0; !signal.aborted; attempt++) {
+      await sleep(
+        this.#options.clock,
+        backoffMs(attempt, INFO_RETRY_MS, INFO_RETRY_MAX_MS),
+        signal,
+      );
+      if (signal.aborted || (await this.#tryToLoad(name))) return;
     }
+  }
+
+  async #tryToLoad(name: string): Promise<boolean> {
+    let info: UdfInfo;
+    try {
+      info = await this.#requestInfo(name);
+    } catch (error) {
+      const err = errorMessage(error);
+      if (this.#errors.get(name) !== err)
+        this.#options.log.error("failed to start UDF", { udf: name, err });
+      this.#errors.set(name, err);
+      return false;
+    }
+    this.#errors.delete(name);
+    this.infos.set(name, info);
+    if (!this.#stop.signal.aborted) for (const listener of this.#listeners) listener(name, info);
+    return true;
   }
 
   async #requestInfo(name: string): Promise<UdfInfo> {
@@ -142,10 +173,3 @@ export class Udfs implements UdfSource {
 }
 
 const NO_EVENTS = { output() {}, ended() {}, failed() {}, drained() {} };
-
-/** True if nothing is listening on the socket. */
-function isAbsent(error: unknown): boolean {
-  const { cause } = error as Error;
-  const code = errorCode(cause);
-  return code === "ENOENT" || code === "ECONNREFUSED";
-}

@@ -8,6 +8,7 @@ import { readDirectory } from "#clients/sideload-files.ts";
 import { SideloadSources } from "#clients/sideload-sources.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { parseYaml, parseYamlInPieces } from "#lib/formats/yaml.ts";
+import { TestEngine } from "#test/support/engine.ts";
 
 let dir = "";
 beforeEach(() => {
@@ -109,6 +110,18 @@ test("a document is held before a node opens it, read anew, and forgotten after 
   await expect(all.hold("http://inventory/hosts")).rejects.toThrow(
     "hosts: a must hold keys and values",
   );
+});
+
+test("a tag keeps the text of its value, and a field gets the number or boolean", async () => {
+  put("a.yml", "country: NO\nrelease: 24.10\nlimit: 0.50\npaged: yes");
+  const t = new TestEngine();
+  t.outside.sideloads.files.set("a.yml", sources().open(source()).file("a.yml"));
+  const calls = ".tag('country', '').tag('release', '').field('limit', 0.0).field('paged', FALSE)";
+  t.start("t", `stream|from()|sideload().source('file:///').order('a.yml')${calls}|influxDBOut()`);
+  await t.write("m v=1 1");
+  expect(t.outside.points.lines).toEqual([
+    "db.rp ns: m,country=NO,release=24.10 limit=0.5,paged=true,v=1 1",
+  ]);
 });
 
 describe("a large file", () => {

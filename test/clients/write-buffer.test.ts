@@ -185,6 +185,16 @@ test("closing waits a bounded time and logs the number of points only if it drop
   expect(entries).toMatchObject([{ level: "error", fields: { points: 3 } }]);
 });
 
+test("only the points of a target that fails count as held", async () => {
+  const { buffer, script } = setup({ buffer: 2 });
+  buffer.add({ ...target, db: "healthy" }, "0");
+  script.push(new InfluxError("down", undefined));
+  for (const line of ["1", "2", "3"]) buffer.add(target, line);
+  expect(buffer.held()).toEqual([]);
+  await turns();
+  expect(buffer.held()).toEqual([[target, ["1", "2", "3"]]]);
+});
+
 test("the number of targets is bounded", () => {
   const { buffer } = setup();
   for (let i = 0; i < WRITE_TARGETS_MAX; i++) {

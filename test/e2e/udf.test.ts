@@ -4,7 +4,7 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type LoneDaemon, refusedLone, startLone } from "#scripts/lab/lone-daemon.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "../../scripts/lab/lab.ts";
 
 const AGENT = join(import.meta.dir, "..", "udf", "agent.ts");
@@ -82,13 +82,4 @@ test("a function's output goes on in the task, and a restart goes on with its st
   await daemon.restart();
   await write("m,host=a v=1 3\n");
   await until("the sum that went on", async () => (await sums())["a"] === 50);
-});
-
-test("a function that does not start ends the start with one line", async () => {
-  const refused = await refusedLone({
-    directory: directory(),
-    sections: `[udf.functions.gone]\n  prog = "/no/such/program"\n  timeout = "1s"\n`,
-  });
-  expect(refused.code).toBe(1);
-  expect(refused.stderr).toContain('udf: failed to load process info for "gone"');
 });

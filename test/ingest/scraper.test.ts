@@ -3,12 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { type ScrapeResponse, Scraper } from "#ingest/prometheus/scraper.ts";
 import { SharedTexts, TargetSeries } from "#ingest/prometheus/target-series.ts";
-import {
-  type Discoverer,
-  namedTargets,
-  readTargetFile,
-  targetsByDns,
-} from "#ingest/prometheus/targets.ts";
+import { type Discoverer, namedTargets } from "#ingest/prometheus/targets.ts";
 import { readMetrics } from "#ingest/prometheus/text-format.ts";
 import { silentLog } from "#lib/log.ts";
 import { quiet } from "#test/alert/support.ts";
@@ -92,31 +87,6 @@ test("a series that is known reads as a new one, whatever its labels hold", () =
     }),
     { numRuns: 1_000 },
   );
-});
-
-describe("targets", () => {
-  test("stand in files as for Prometheus", () => {
-    const groups = [{ targets: ["a:1"], labels: { dc: "x", rack: 5 } }, { targets: ["b:1"] }];
-    expect(readTargetFile(groups)).toEqual([
-      { targets: ["a:1"], labels: { dc: "x", rack: "5" } },
-      { targets: ["b:1"], labels: {} },
-    ]);
-    expect(() => readTargetFile({ targets: [] })).toThrow("a list of targets");
-    expect(() => readTargetFile([{ targets: "a" }])).toThrow("must have targets");
-  });
-
-  test.each([
-    ["SRV", ["web.x:9100"]],
-    ["A", ["10.0.0.1:80"]],
-    ["AAAA", ["[::1]:80"]],
-  ])("come from %s records", async (type, targets) => {
-    const resolver = {
-      resolveSrv: async () => [{ name: "web.x", port: 9100 }],
-      resolve4: async () => ["10.0.0.1"],
-      resolve6: async () => ["::1"],
-    };
-    expect(await targetsByDns("x", type, 80, resolver)).toEqual(targets);
-  });
 });
 
 function scraping(discoverer: Discoverer, ask: (target: string) => Promise<ScrapeResponse>) {

@@ -104,6 +104,16 @@ describe.skipIf(missing !== undefined)(
       return { subscriptions, clock, chunks };
     }
 
+    test("the address that reaches InfluxDB replaces the default hostname", async () => {
+      await influxd.query('CREATE DATABASE "a"');
+      const localAddressFor = mock(async () => "127.0.0.2");
+      const { subscriptions } = build({ hostname: "localhost", localAddressFor });
+      await subscriptions.start();
+      localAddressFor.mockRejectedValue(new Error("DNS is down"));
+      await subscriptions.relink();
+      expect(await shown()).toEqual([`a.autogen ${OURS} ANY ["http://127.0.0.2:9092"]`]);
+    });
+
     /** `db.rp name mode destinations`, sorted. */
     async function shown(): Promise<string[]> {
       const { results } = await influxd.query("SHOW SUBSCRIPTIONS");

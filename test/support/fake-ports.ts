@@ -142,6 +142,7 @@ export class FakeWriter implements PointWriter {
   readonly lines: string[] = [];
   /** Makes sinks refuse points. */
   full = false;
+  held: ReturnType<PointSink["held"]> = [];
   closed = 0;
   /** Delays closing the sinks. */
   closing: Promise<void> = Promise.resolve();
@@ -166,6 +167,7 @@ export class FakeWriter implements PointWriter {
         this.lines.push(`${targetText(target)}: ${line}`);
         return true;
       },
+      held: () => this.held,
       close: async () => {
         await this.closing;
         this.closed++;

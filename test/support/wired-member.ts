@@ -77,7 +77,7 @@ export function wireMember(ports: TestPorts): WiredMember {
     settings: { ...clusterSettings(config), ...ports.settings },
     leave: () => leave(() => registry.handOver("leaving")),
     deliveryLimits: { ...DELIVERY_LIMITS, ...ports.limits },
-    functions: { nodes: new Map(), infos: new Map() },
+    functions: { infos: new Map(), onLoad() {} },
     io: ports.hasSources ? offline : { queries, ...offline, ...ports.io },
   };
   const features = openFeatures(base, memberPorts, closers);
@@ -92,9 +92,10 @@ export function wireMember(ports: TestPorts): WiredMember {
       machine: { check: () => [], isDiskWritable: async () => true },
       load: undefined,
       subscribing: {
-        subscriptions: { silent: [], outages: { down: () => [] }, explainSilence: () => undefined },
+        subscriptions: { outages: { down: () => [] }, explainSilence: () => undefined },
       },
       inputs: noListeners,
+      paths: { recorder: features.engine.recorder },
       udp: noListeners,
       rejectedWrites: new RejectedWrites(quietMs),
       rejectedAlerts,

@@ -84,6 +84,8 @@ class Agent {
       if (behaviour !== "mute") this.answer(3, body);
     } else if (member === 4) {
       this.answer(4, write([[1, JSON.stringify(this.#sums)]]));
+    } else if (member === 5 && text(message.get(1)?.[0]) === "old") {
+      this.answer(5, write([[2, "unknown format"]]));
     } else if (member === 5) {
       this.#sums = JSON.parse(text(message.get(1)?.[0]));
       this.answer(5, write([[1, 1n]]));

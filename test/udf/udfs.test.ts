@@ -12,6 +12,7 @@ import { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import { internShape } from "#model/shape.ts";
+import { until } from "#test/support/until.ts";
 import { type UdfSettings, Udfs } from "#udf/udfs.ts";
 
 const AGENT = join(import.meta.dir, "agent.ts");
@@ -81,6 +82,10 @@ class Heard {
 
   ready(): void {}
 
+  stateRejected({ message }: Error): void {
+    this.points.push(`rejected: ${message}`);
+  }
+
   failed({ message }: Error): void {
     this.#over.resolve(message);
   }
@@ -105,8 +110,10 @@ function give(udf: OpenUdf, host: string, v: number): boolean {
 
 describe("a program", () => {
   test("says what it is", async () => {
-    const infos = await udfsOf("sum").infos();
-    expect(infos.get("f")).toEqual({
+    const udfs = udfsOf("sum");
+    await udfs.load();
+    await until("its response", () => udfs.infos.has("f"));
+    expect(udfs.infos.get("f")).toEqual({
       wants: "stream",
       provides: "stream",
       options: new Map([
@@ -153,6 +160,17 @@ describe("a program", () => {
     second.udf.finish();
     await second.heard.over;
     expect(second.heard.points).toEqual(['db.rp.cpu by host {"host":"a"} {"sum":6} 1']);
+  });
+
+  test.each([
+    ["old", "rejected: unknown format"],
+    ["not JSON", "rejected: process exited unexpectedly: exit status 1"],
+  ])("starts without the state %j, and gets the points that have waited", async (text, said) => {
+    const { udf, heard } = open(udfsOf("sum"), { state: new TextEncoder().encode(text) });
+    give(udf, "a", 1);
+    udf.finish();
+    expect(await heard.over).toBe("ended");
+    expect(heard.points).toEqual([said, 'db.rp.cpu by host {"host":"a"} {"sum":1} 1']);
   });
 
   test("gets and gives whole batches", async () => {
@@ -238,8 +256,12 @@ describe("what goes wrong is said", () => {
   });
 
   test("a program that there is not", async () => {
-    const infos = udfsOf("", { prog: "/no/such/program" }).infos();
-    await expect(infos).rejects.toThrow(/^udf: failed to load process info for "f": .*ENOENT/);
+    const udfs = udfsOf("", { prog: "/no/such/program" });
+    closers.push(() => udfs.close());
+    await udfs.load();
+    expect(udfs.problems()).toMatchObject([
+      { name: "udf:f", problem: expect.stringContaining("ENOENT") },
+    ]);
   });
 });
 
@@ -249,12 +271,12 @@ describe("a socket", () => {
     closers.push(() => rmSync(dir, { recursive: true }));
     const socket = join(dir, "s");
     const udfs = udfsOf("", { prog: "", args: [], socket });
-    const infos = udfs.infos();
-    await new Promise((resolve) => void systemClock.after(300, () => resolve(undefined)));
+    await udfs.load();
+    expect(udfs.problems()).toHaveLength(1);
     const server = Bun.spawn([process.execPath, AGENT, "sum", socket], { stderr: "ignore" });
     closers.push(() => server.kill());
-    expect((await infos).get("f")?.wants).toBe("stream");
-    expect(log.map(({ message }) => message)).toEqual(["waiting for the socket of a UDF"]);
+    await until("its response", () => udfs.infos.has("f"));
+    expect(udfs.problems()).toEqual([]);
     const all = [open(udfs), open(udfs)];
     for (const [i, { udf }] of all.entries()) {
       give(udf, "a", i + 1);

@@ -20,6 +20,8 @@ export interface Ending {
   readonly at: Time;
   /** A sentence for the details of the recovery. */
   readonly why: string;
+  /** By default, the message of the firing alert with the level OK. */
+  readonly message?: string;
   /** No receiver gets the recovery, even if the alert fired without `.noRecoveries()`. */
   readonly isSilent?: boolean;
 }
@@ -38,7 +40,7 @@ export function recoveryOf(topic: string, state: EventState, ending: Ending): Ra
     level: OK,
     recoverable: !(noRecoveries || isSilent),
     time,
-    message: messageWithLevel(state, OK),
+    message: ending.message ?? messageWithLevel(state, OK),
     details: why,
     duration: add(state.duration, timeDifference(time.ms, time.ns, last.ms, last.ns)),
     series: [{ name, tags, columns, values: [[formatTime(time.ms, time.ns)]] }],

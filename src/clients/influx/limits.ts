@@ -62,3 +62,6 @@ export const HUNG_SERVER_MS = 5_000;
 
 /** A server that gave no response is tried last for this long. */
 export const FAILED_SERVER_SKIP_MS = 60_000;
+
+/** The buffered data of one node that a snapshot keeps during an outage. */
+export const SAVED_BYTES_MAX = 16 * 1024 * 1024;

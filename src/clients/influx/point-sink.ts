@@ -29,7 +29,7 @@ export interface InfluxSinkDeps {
 export class InfluxSink implements PointSink {
   readonly counters: WriteBufferCounters;
   readonly #deps: InfluxSinkDeps;
-  readonly #buffer: WriteBuffer;
+  readonly #buffer: WriteBuffer<PointTarget>;
   /** The database that still has to be created. */
   #toCreate: Dbrp | undefined;
   #creating: Promise<void> | undefined;
@@ -61,6 +61,10 @@ export class InfluxSink implements PointSink {
 
   add(target: PointTarget, line: string): boolean {
     return this.#buffer.add(target, line);
+  }
+
+  held(): ReturnType<PointSink["held"]> {
+    return this.#buffer.held();
   }
 
   close(): Promise<void> {

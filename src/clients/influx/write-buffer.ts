@@ -22,6 +22,7 @@ import {
   BISECT_REQUESTS_MAX,
   REJECTED_POINT_LOG_LENGTH,
   REJECTED_POINTS_LOGGED,
+  SAVED_BYTES_MAX,
   WAITING_BYTES_MAX,
   WRITE_CLOSE_MS_MAX,
   WRITE_RETRY_FIRST_MS,
@@ -75,8 +76,8 @@ interface BisectBudget {
   hasWritten: boolean;
 }
 
-interface TargetQueue {
-  readonly target: WriteTarget;
+interface TargetQueue<Target extends WriteTarget = WriteTarget> {
+  readonly target: Target;
   lines: string[];
   bytes: number;
   /** Complete batches, oldest first. The first may be in flight. */
@@ -86,7 +87,7 @@ interface TargetQueue {
 
 const encoder = new TextEncoder();
 
-export class WriteBuffer {
+export class WriteBuffer<Target extends WriteTarget = WriteTarget> {
   readonly counters: WriteBufferCounters = {
     points_written: 0,
     write_errors: 0,
@@ -96,7 +97,7 @@ export class WriteBuffer {
   };
   readonly #options: WriteBufferOptions;
   readonly #bytesMax: number;
-  readonly #queues = new Map<string, TargetQueue>();
+  readonly #queues = new Map<string, TargetQueue<Target>>();
   /** The last error of each target that accepts no points. */
   readonly #failures = new Map<WriteTarget, unknown>();
   readonly #stop = new AbortController();
@@ -119,8 +120,22 @@ export class WriteBuffer {
     return points;
   }
 
+  /** The newest lines of the targets that fail or lag, up to `SAVED_BYTES_MAX`. */
+  held(): readonly (readonly [Target, readonly string[]])[] {
+    let bytesLeft = SAVED_BYTES_MAX;
+    return [...this.#queues.values()].flatMap((queue) => {
+      const { batches, target } = queue;
+      if (batches.length <= (this.#failures.has(target) ? 0 : 1)) return [];
+      const newest = [...batches, queue].toReversed().filter(({ bytes }) => {
+        bytesLeft -= bytes;
+        return bytesLeft >= 0;
+      });
+      return [[target, newest.toReversed().flatMap(({ lines }) => lines)] as const];
+    });
+  }
+
   /** Adds one line, without its newline. Returns false if the point was dropped. */
-  add(target: WriteTarget, line: string): boolean {
+  add(target: Target, line: string): boolean {
     const queue = this.#closed ? undefined : this.#queueFor(target);
     if (queue === undefined) {
       this.counters.points_overflowed += 1;
@@ -154,13 +169,14 @@ export class WriteBuffer {
     const points = this.waiting;
     this.counters.points_abandoned += points;
     if (points > 0) {
-      const message = "dropped points that InfluxDB had not accepted when the task stopped";
+      const message =
+        "InfluxDB had not accepted all points when the task stopped; those that its snapshot lacks are dropped";
       this.#options.log.error(message, { points });
     }
     this.#queues.clear();
   }
 
-  #queueFor(target: WriteTarget): TargetQueue | undefined {
+  #queueFor(target: Target): TargetQueue<Target> | undefined {
     const { db, rp, consistency, precision } = target;
     const key = JSON.stringify([db, rp, consistency, precision]);
     let queue = this.#queues.get(key);

@@ -152,7 +152,10 @@ export const ec2 = source("ec2", {
 
 export const fileDiscovery = source("file-discovery", {
   files: texts(),
-  "refresh-interval": refresh(5 * MINUTE),
+  "refresh-interval": duration(0, {
+    added: 5 * MINUTE,
+    doc: "How often the files are read. They are read at least every 5s.",
+  }),
 });
 
 export const gce = source("gce", {

@@ -7,8 +7,10 @@ import { SubscriptionTokenStore } from "#auth/subscription-tokens.ts";
 import { onDeparture } from "#cluster/departures.ts";
 import { advertisedApiAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
+import { splitAddress } from "#config/sections/shared.ts";
 import { protocolMismatches, withProtocols } from "#config/subscription-protocol.ts";
 import { dataAddresses } from "#ingest/subscriptions/config.ts";
+import { localAddressFor } from "#ingest/subscriptions/local-address.ts";
 import { Subscriptions } from "#ingest/subscriptions/subscriptions.ts";
 import { WriteSpool } from "#ingest/subscriptions/write-spool.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -44,6 +46,11 @@ export function openSubscriptions(
     isAssumed: !run.isConfigured("influxdb") && overrides.changed("influxdb").size === 0,
     identity: { serverId: identity.serverId, clusterId: () => identity.clusterId },
     ...own,
+    ...(config.hostname === "localhost" &&
+      config.http["advertise-address"] === "" && {
+        localAddressFor: (url: string) =>
+          localAddressFor(url, splitAddress(config.http["bind-address"]).host),
+      }),
     ...(config.http["auth-enabled"] ? { tokens } : {}),
     sharedSecret: config.http["shared-secret"],
     clock: run.clock,
@@ -56,6 +63,7 @@ export function openSubscriptions(
     takesPoints: () => !suspension.isSuspended,
     write: (chunk) => engine.write(chunk),
   });
+  engine.deadmen.restoreOrigin = (id) => subscriptions.outages.restore(id);
   const current = (influxdb = overrides.current().influxdb) => ({ http: config.http, influxdb });
   // A mismatch in the file is logged with the other notes of the configuration.
   if (overrides.changed("influxdb").size > 0) {

@@ -59,6 +59,7 @@ export function explain(decision: Decision, situation: RecordSituation): Explana
     case "silenced":
       return silencedBy(situation.silence ?? "");
     case "inhibited":
+      if (situation.inhibitor === undefined && situation.isRecovering) return RECOVERING;
       return situation.inhibitor === undefined
         ? inhibited(situation.event)
         : stopped("inhibit", INHIBITOR_PREFIX + situation.inhibitor);
@@ -84,6 +85,11 @@ export function explainEnd(outcome: Outcome, why: EndReason): Explanation {
 export function silencedBy(id: string): Explanation {
   return stopped("silence", id === SUSPENDED ? id : SILENCE_PREFIX + id);
 }
+
+export const RECOVERING = stopped(
+  "inhibit",
+  "data arrives again, so the alert waits for its next check",
+);
 
 export function inhibited({ category }: Pick<AlertEvent, "category">): Explanation {
   return stopped("inhibit", `an active alert inhibits category ${JSON.stringify(category)}`);

@@ -115,7 +115,15 @@ export class RecordSituation implements Situation {
   }
 
   get isInhibited(): boolean {
-    return this.inhibitor !== undefined || this.context.inhibition.inhibits(this.event);
+    if (this.inhibitor !== undefined || this.context.inhibition.inhibits(this.event)) return true;
+    return this.isRecovering;
+  }
+
+  /** An alert that was muted until now stays so if its host is already back. */
+  get isRecovering(): boolean {
+    const { context, event, record } = this;
+    const wasMuted = record.knownProgress?.mutedUntilMs === Number.POSITIVE_INFINITY;
+    return wasMuted && this.sent === OK && context.isRecovering(event.taskName, event);
   }
 
   get mutingIntervals(): readonly string[] {

@@ -9,7 +9,13 @@ import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/traces/trace-reasons.
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { DeliveryContext, Period } from "../context.ts";
-import { type Explanation, inhibited, silencedBy, stopped } from "../decision/explain.ts";
+import {
+  type Explanation,
+  inhibited,
+  RECOVERING,
+  silencedBy,
+  stopped,
+} from "../decision/explain.ts";
 import { afterDelay } from "../decision/late-data/past-muting.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { type AlertGroup, type GroupedAlert, rowKey } from "./alert-groups.ts";
@@ -101,7 +107,11 @@ export function alertsOf(
     if (!isOpen(flags) && !alert.isFiring && !isFresh) continue;
 
     const isNews = alert.isFiring ? isNewFiring(state, flags, isFresh) : flags !== RESOLVED;
-    const mutedBy = isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state, unsent?.period);
+    const isUnsent = current.isFiring && !isOpen(flags);
+    const mutedBy = isSilent(state)
+      ? NO_RECOVERIES
+      : (whyMuted(alert, state, unsent?.period) ??
+        (isUnsent && context.isRecovering(state.task ?? "", state) ? RECOVERING : undefined));
     planned.push({
       alert,
       state,

@@ -21,7 +21,7 @@ export interface DeliveryLinks {
 }
 
 export interface TaskLinks
-  extends Pick<DeliveryContext, "confirmation" | "inhibition" | "latestPoint"> {
+  extends Pick<DeliveryContext, "confirmation" | "inhibition" | "isRecovering" | "latestPoint"> {
   importedLog(): ImportedLog | undefined;
   /** Each owner calls it when a user resolves an alert manually. */
   forgetAlert(task: string, id: string): void;

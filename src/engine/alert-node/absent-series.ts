@@ -209,6 +209,11 @@ export class AbsentSeries {
     return [...this.#known.keys()];
   }
 
+  /** The groups that the current result has. */
+  present(): readonly Group[] {
+    return [...this.#known].flatMap(([{ group }, { isPresent }]) => (isPresent ? group : []));
+  }
+
   /** The firing and pending alerts. */
   active(): readonly ActiveAlert[] {
     return [...this.#known].flatMap(([known, { series, point }]) => {

@@ -11,7 +11,7 @@ import {
   type RaisedEvent,
 } from "#alert/events/event.ts";
 import { isLater } from "#alert/events/incident.ts";
-import { messageWithLevel } from "#alert/events/synthetic-recovery.ts";
+import { type Ending, messageWithLevel } from "#alert/events/synthetic-recovery.ts";
 import { CRITICAL, type Level, levelName, OK } from "#alert/level.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import { alertPageUrl } from "#alert/message/page-url.ts";
@@ -208,15 +208,12 @@ export class AlertEvents {
     }
   }
 
-  /**
-   * Resolves the alert of a group that cannot receive data any more, because the grouping changed.
-   */
-  resolveGroup({ id, movedFrom = [] }: AlertGroup, at: Time): void {
+  /** Resolves the alert of a group that cannot receive data any more. */
+  resolveGroup({ id, movedFrom = [] }: AlertGroup, ending: Omit<Ending, "isSilent">): void {
     if (!this.#topics.takeRecoveries(movedFrom)) return;
-    const why = `The task ${this.#context.task.id} groups its data by other tags now.`;
     const topics = new Set([...movedFrom, ...this.#topics.names]);
     const isSilent = this.#options.noRecoveries;
-    for (const topic of topics) this.#topics.end(topic, id, { at, why, isSilent });
+    for (const topic of topics) this.#topics.end(topic, id, { ...ending, isSilent });
   }
 
   #idAs([id = ""]: AlertNames, { group, name, series }: Named): string {

@@ -5,6 +5,7 @@
  */
 
 import type { Level } from "#alert/level.ts";
+import type { RunningTask } from "../ports.ts";
 import type { Fault } from "../status/series-faults.ts";
 import type { AlertOptions } from "./alert-options.ts";
 
@@ -14,6 +15,14 @@ export type MissingData = (typeof MISSING_DATA)[number];
 /** True if even a group that has always been OK can become missing, or show that another one is. */
 export function tracksOkGroups({ missingData, missingAfter }: AlertOptions): boolean {
   return missingData === "fire" || missingAfter !== undefined;
+}
+
+/** True if `.missingData()` raises an alert for a whole series that is missing. */
+export function reportsAbsence(
+  { missingAfter, missingData }: AlertOptions,
+  task: Pick<RunningTask, "type">,
+): boolean {
+  return missingData === "fire" && (missingAfter !== undefined || task.type === "batch");
 }
 
 export const START = 0;

@@ -3,6 +3,7 @@
  * the source does not look like the silence of every series.
  */
 
+import type { Group } from "#model/group.ts";
 import type { Count } from "../groups/group-counts.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
@@ -27,6 +28,10 @@ export class AnsweredCounts {
     this.#deadman = deadman;
     this.#context = context;
     this.#corrections = context.groupMemo();
+  }
+
+  forget(group: Group): void {
+    this.#corrections.delete(group);
   }
 
   /**

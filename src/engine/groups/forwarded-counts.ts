@@ -3,10 +3,13 @@
  * that its outage does not look like the silence of every host.
  */
 
+import type { Group } from "#model/group.ts";
 import { SETTLING_CHECKS_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
+import type { PointOrigin } from "../ports.ts";
+import { type SavedPart, savedList, savedNumber, savedText } from "../snapshots/snapshot.ts";
 import type { Deadman } from "../status/deadmen.ts";
-import type { Count } from "./group-counts.ts";
+import type { Count, GroupCounts } from "./group-counts.ts";
 import type { GroupState } from "./group-state.ts";
 
 interface Progress {
@@ -34,6 +37,43 @@ export class ForwardedCounts {
     this.#threshold = threshold;
     this.#intervalMs = intervalMs;
     this.#progress = context.groupMemo();
+  }
+
+  /** Saves each group's origin and progress, so that a restart or an edit holds the same groups. */
+  part(watched: GroupCounts, restoreOrigin: (id: string) => PointOrigin | undefined): SavedPart {
+    return {
+      save: (out) => {
+        const rows = new Map<string, unknown[]>();
+        for (const { group, origin } of watched.counts()) {
+          const known = this.#progress.get(group);
+          if (origin === undefined && known === undefined) continue;
+          const progress = known ? [known.points, known.shown, known.held, known.settling] : [];
+          rows
+            .getOrInsertComputed(origin?.id ?? "", () => [])
+            .push([out.group(group), ...progress]);
+        }
+        return rows.size === 0 ? null : [...rows];
+      },
+      load: (saved, from) => {
+        for (const [id, rows] of savedList(saved).map(savedList)) {
+          const origin = id === "" ? undefined : restoreOrigin(savedText(id));
+          for (const row of savedList(rows)) {
+            const [number, points, shown = 0, held = 0, settling = 0] =
+              savedList(row).map(savedNumber);
+            const group = from.findGroup(number);
+            const count = group && watched.get(group);
+            if (count === undefined) continue;
+            count.origin = origin;
+            if (points !== undefined)
+              this.#progress.set(count.group, { points, shown, held, settling });
+          }
+        }
+      },
+    };
+  }
+
+  forget(group: Group): void {
+    this.#progress.delete(group);
   }
 
   /** After a hold, the points of the last interval also stand for the intervals that were skipped. */

@@ -52,6 +52,10 @@ export class GroupCounts {
     write.origin?.watch();
   }
 
+  get(group: Group): Count | undefined {
+    return this.#state.get(group);
+  }
+
   delete(group: Group): void {
     const count = this.#state.get(group);
     if (count === undefined) return;

@@ -48,6 +48,7 @@ const NO_OUTPUTS: Pick<EngineServices, "points" | "posts" | "postSharing"> = {
         points_abandoned: 0,
       },
       add: () => true,
+      held: () => [],
       close: () => Promise.resolve(),
     }),
   },

@@ -89,7 +89,10 @@ function expand(call: ExpandCall, texts: DeadmanTexts): NodeDefinition {
     [made("unit", interval), made("nonNegative")],
   );
   const id = texts.id.replaceAll("NODE_NAME", call.parent.name);
-  const message = texts.message.replaceAll("INTERVAL", formatGoDuration(interval.value));
+  const message = texts.message
+    .replaceAll("INTERVAL", formatGoDuration(interval.value))
+    // InfluxData's sample configuration reads a field that a deadman does not have.
+    .replace(/(\.Fields\s+)"collected"/g, `$1"${FIELD}"`);
   return call.add(
     "alert",
     rate,

@@ -4,9 +4,11 @@
  * Points are added to the sink's buffer, which writes in the background, retries failures and
  * counts dropped points. The task never blocks on it. The database and retention policy default to
  * the point's own. Batches have none, so the script must set them. A stopping task waits for the
- * buffer to flush, with a timeout.
+ * buffer to flush, with a timeout. Snapshots keep the points that wait for InfluxDB to return.
  */
 
+import { Type } from "@sinclair/typebox";
+import { decoder, oneOf, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { Group } from "#model/group.ts";
@@ -20,6 +22,7 @@ import type { PointSink, PointSinkCounters, PointTarget } from "../io-ports.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag, method, value } from "../properties.ts";
 import { type BatchBegin, TerminalNode } from "../receiver.ts";
+import type { SavedPart } from "../snapshots/snapshot.ts";
 
 interface Options {
   readonly cluster: string;
@@ -167,6 +170,7 @@ class InfluxOut extends TerminalNode {
     const { counters } = this.#sink;
     for (const name of COUNTERS) context.gauge(name, () => counters[name]);
     context.onStop(() => this.#sink.close());
+    context.saved(heldPoints(this.#sink, context));
   }
 
   override point(_group: Group, point: Point): void {
@@ -235,6 +239,44 @@ class InfluxOut extends TerminalNode {
       this.#context.error("failed to write point", new Error("too many points are waiting"));
     }
   }
+}
+
+const readHeld = decoder(
+  Type.Array(
+    Type.Tuple([
+      Type.Object({
+        db: Text,
+        rp: Text,
+        consistency: Text,
+        precision: oneOf(["ns", "u", "ms", "s", "m", "h"]),
+      }),
+      Type.Array(Text),
+    ]),
+  ),
+);
+
+/** The points are output, so they do not make the task stateful. */
+function heldPoints(sink: PointSink, context: NodeContext): SavedPart {
+  return {
+    isBlank: true,
+    get hasLeftovers() {
+      return sink.held().length > 0;
+    },
+    save() {
+      const held = sink.held();
+      return held.length === 0 ? null : held;
+    },
+    load(saved) {
+      if (context.isCopy) return;
+      const held = readHeld(saved);
+      // This wakes the task, so that its next snapshot drops the points once they are written.
+      context.onStart(() =>
+        context.resume(() => {
+          for (const [target, lines] of held) for (const line of lines) sink.add(target, line);
+        }),
+      );
+    },
+  };
 }
 
 const COUNTERS = [

@@ -7,6 +7,7 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { WrittenScalar } from "#lib/formats/written-scalar.ts";
 import { fromBigInt, type Int64, parseInt64 } from "#lib/int64.ts";
 import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
@@ -212,9 +213,12 @@ class Sideload extends ForwardingNode {
   ): FieldValue {
     const file = files.find((held) => Object.hasOwn(held, name));
     if (file === undefined) return otherwise.value;
-    const held = converted(file[name], otherwise.kind);
+    let given = file[name];
+    if (given instanceof WrittenScalar)
+      given = otherwise.kind === "string" ? given.text : given.value;
+    const held = converted(given, otherwise.kind);
     if (held !== undefined) return held;
-    const text = JSON.stringify(file[name], (_, v) => (typeof v === "bigint" ? Number(v) : v));
+    const text = JSON.stringify(given, (_, v) => (typeof v === "bigint" ? Number(v) : v));
     const error = new Error(`cannot use ${text} as ${otherwise.kind}`);
     this.#context.error("failed to load key", error, { key: name });
     return otherwise.value;

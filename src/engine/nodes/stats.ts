@@ -16,6 +16,7 @@ import { internShape } from "#model/shape.ts";
 import type { TickValue } from "#tick/environment.ts";
 import { AnsweredCounts } from "../batches/answered-counts.ts";
 import { argument, Calls, timerMs } from "../calls.ts";
+import { DeadmanGroups } from "../groups/deadman-groups.ts";
 import { type CheckedCount, ForwardedCounts } from "../groups/forwarded-counts.ts";
 import type { Count, GroupCounts } from "../groups/group-counts.ts";
 import type { GroupState } from "../groups/group-state.ts";
@@ -26,6 +27,7 @@ import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { flag } from "../properties.ts";
 import { NOWHERE } from "../receiver.ts";
 import { readTime, savedNumber, savedTuple } from "../snapshots/snapshot.ts";
+import type { Deadman } from "../status/deadmen.ts";
 
 interface Options {
   readonly interval: DurationNs;
@@ -39,7 +41,7 @@ interface Options {
 }
 
 /** Measurement of the points. */
-const NAME = "stats";
+export const STATS_NAME = "stats";
 const SHAPE = internShape(["emitted"], ["int"]);
 
 export const stats = defineNode<Options>({
@@ -78,6 +80,7 @@ export const stats = defineNode<Options>({
     // A separate part, which stored snapshots may lack.
     context.saved({ save: () => ticker.saveTotal(), load: (saved) => ticker.loadTotal(saved) });
     ticker.followPartitions();
+    ticker.saveOrigins();
     return NOWHERE;
   },
 });
@@ -92,11 +95,9 @@ function ungroupedThresholdOf(args: readonly TickValue[] | undefined): number | 
 /** Keeps the outage of a source out of the counts of a `deadman`. */
 type Corrector = AnsweredCounts | ForwardedCounts;
 
-function correctorOf(options: Options, context: NodeContext): Corrector | undefined {
-  const { interval, ungroupedThreshold: threshold } = options;
-  const { definition, services, task } = context;
-  const deadman = threshold === undefined ? undefined : services.deadmen?.of(task, definition);
-  if (threshold === undefined || deadman === undefined) return undefined;
+function correctorOf(options: Options, context: NodeContext, deadman: Deadman): Corrector {
+  const { interval, ungroupedThreshold: threshold = 0 } = options;
+  const { services, task } = context;
   if (task.type === "batch") return new AnsweredCounts(context, deadman);
   context.watched().current = services.currentWrite;
   return new ForwardedCounts(context, deadman, threshold, timerMs(interval));
@@ -109,6 +110,8 @@ class Stats {
   readonly #series: GroupState<Series>;
   readonly #ungrouped: Group;
   readonly #corrector: Corrector | undefined;
+  /** Set only for a `deadman`. */
+  readonly #groups: DeadmanGroups | undefined;
   #partitions: KafkaTicks | undefined;
   /**
    * The total count at the last tick. If `undefined`, the total is emitted only while no group is
@@ -131,8 +134,15 @@ class Stats {
     this.#lastTotal = options.ungroupedThreshold === undefined ? undefined : 0;
     this.#watched = context.watched();
     this.#series = context.groupMemo();
-    this.#corrector = correctorOf(options, context);
-    this.#ungrouped = context.groupTable().find(NAME, NO_DIMENSIONS, []);
+    const { definition, services, task } = context;
+    const threshold = options.ungroupedThreshold;
+    const deadman = threshold === undefined ? undefined : services.deadmen?.of(task, definition);
+    const corrector = deadman && correctorOf(options, context, deadman);
+    this.#corrector = corrector;
+    this.#groups =
+      deadman &&
+      new DeadmanGroups(context, deadman, threshold ?? 0, (one) => corrector?.forget(one));
+    this.#ungrouped = context.groupTable().find(STATS_NAME, NO_DIMENSIONS, []);
   }
 
   /** Call it after the node's own parts are registered, whose positions snapshots rely on. */
@@ -140,6 +150,13 @@ class Stats {
     const { kafka } = this.#context;
     const intervalMs = timerMs(this.#options.interval);
     this.#partitions = kafka && new KafkaTicks(this.#context, kafka, intervalMs);
+  }
+
+  /** Call it after `followPartitions`. Kafka's points have no origin. */
+  saveOrigins(): void {
+    const { deadmen } = this.#context.services;
+    if (this.#corrector instanceof ForwardedCounts && this.#partitions === undefined)
+      this.#context.saved(this.#corrector.part(this.#watched, (id) => deadmen?.restoreOrigin(id)));
   }
 
   /**
@@ -244,6 +261,7 @@ class Stats {
   #emitCounts(now: Time, dueMs: number): void {
     const { align, interval } = this.#options;
     const time = align ? roundTime(now.ms, now.ns, interval) : now;
+    const added = this.#groups?.check() ?? 0;
     if (this.#partitions !== undefined) {
       this.#partitions.tick({
         dueMs,
@@ -258,6 +276,12 @@ class Stats {
       this.#corrector === undefined ? seen : this.#corrector.correct(seen);
     if (counts === undefined) return;
     for (const { group, isHeld, points } of counts) if (!isHeld) this.#send(group, points, time);
+    // Another member may have raised the ungrouped alert while this one was down.
+    if (
+      added > (this.#options.ungroupedThreshold ?? 0) &&
+      this.#groups?.isUngroupedFiring(this.#ungrouped)
+    )
+      this.#lastTotal ??= 0;
     this.#sendUngrouped(counts, time);
   }
 
@@ -277,7 +301,8 @@ class Stats {
   }
 
   #send(group: Group, points: number, time: Time): void {
-    const series = this.#series.get(group) ?? this.#series.set(group, groupSeries(group, NAME));
+    const series =
+      this.#series.get(group) ?? this.#series.set(group, groupSeries(group, STATS_NAME));
     this.#context.out.point(group, new Point(series, SHAPE, [points], time.ms, time.ns));
   }
 }

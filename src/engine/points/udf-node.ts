@@ -9,6 +9,7 @@
  */
 
 import { backoffMs } from "#lib/backoff.ts";
+import type { Cancel } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { PropertyCall, PropertySpec, TickValue } from "#tick/environment.ts";
@@ -33,6 +34,8 @@ const PAUSE_MS = 1_000;
 const PAUSE_MAX_MS = 60_000;
 /** The backoff is reset after a UDF has run for this long, in ms. */
 const STABLE_MS = 60_000;
+/** After a crash that may have lost points, the node counts as failing until the UDF has run for this long. */
+const LOSS_SHOWN_MS = 300_000;
 
 /** Defines the node for a UDF from the info that the UDF reports. */
 export function defineUdf(name: string, info: UdfInfo): AnyNodeSpec {
@@ -111,6 +114,11 @@ class Udf extends BatchCollectingNode {
   /** Since when the program has been ready, in monotonic ms. */
   #readyMs = Number.POSITIVE_INFINITY;
   #isFinished = false;
+  /** The number of messages sent so far, and how many of them `#state` includes or a failure has lost. */
+  #sent = 0;
+  #confirmed = 0;
+  /** Set while the failure is a loss of points. Cancels the timer that clears the failure. */
+  #cancelLoss: Cancel | undefined;
 
   constructor(name: string, options: readonly UdfOption[], context: NodeContext) {
     super(context.out);
@@ -159,6 +167,7 @@ class Udf extends BatchCollectingNode {
 
   #give(points: number, give: (udf: OpenUdf) => boolean): void {
     if (this.#udf === undefined) return;
+    this.#sent++;
     try {
       if (give(this.#udf)) return;
       this.#context.error("dropped points", new Error("the UDF is too far behind"));
@@ -169,9 +178,11 @@ class Udf extends BatchCollectingNode {
   }
 
   #requestState(): void {
+    const sent = this.#sent;
     this.#udf?.state().then(
       (state) => {
         this.#state = state;
+        this.#confirmed = sent;
       },
       // The UDF has exited, which is reported through the receiver.
       () => {},
@@ -186,7 +197,11 @@ class Udf extends BatchCollectingNode {
     this.#readyMs = Number.POSITIVE_INFINITY;
     const delayMs = backoffMs(this.#restarts++, PAUSE_MS, PAUSE_MAX_MS);
     this.#context.error("the UDF has failed and is started again", error, { "pause-ms": delayMs });
-    this.#context.setFailure(error);
+    this.#cancelLoss?.();
+    if (this.#sent > this.#confirmed) this.#cancelLoss = () => {};
+    this.#confirmed = this.#sent;
+    const loss = `the UDF has failed, and the points that it had not processed are lost: ${error.message}`;
+    this.#context.setFailure(this.#cancelLoss ? new Error(loss, { cause: error }) : error);
     open(delayMs);
   }
 
@@ -212,7 +227,18 @@ class Udf extends BatchCollectingNode {
       ready: () => {
         this.#hasWorked = true;
         this.#readyMs = this.#context.services.clock.monoMs();
-        this.#context.setFailure(undefined);
+        const clear = (): void => {
+          this.#cancelLoss = undefined;
+          this.#context.setFailure(undefined);
+        };
+        if (this.#cancelLoss === undefined) clear();
+        else this.#cancelLoss = this.#context.after(LOSS_SHOWN_MS, clear);
+      },
+      stateRejected: (error) => {
+        this.#state = new Uint8Array();
+        this.#context.warn(
+          `the UDF has rejected its saved state, and starts without it: ${error.message}`,
+        );
       },
       failed: (error, why) => {
         if (this.#isFinished) this.#ended.resolve();

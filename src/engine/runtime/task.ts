@@ -152,7 +152,9 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
             team ? { ...deps.services, hasTaskTopics: true } : deps.services,
           );
     this.needsLineOrder = script.nodes.some(takesPartInInhibition);
-    const skipping = hasOneRoute(this) ? skipByTags(this, script.nodes) : undefined;
+    // After an edit, the points that a filter drops show which hosts are alive.
+    const maySkip = hasOneRoute(this) && this.pipeline.formerGroups?.isEdited !== true;
+    const skipping = maySkip ? skipByTags(this, script.nodes) : undefined;
     this.condition = skipping?.condition;
     this.#timed = skipping?.timed;
     this.startedMs = deps.services.clock.monoMs();
@@ -229,6 +231,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     const { costs } = this.#deps;
     const isTimed = costs.start(1);
     try {
+      const { formerGroups } = this.pipeline;
+      if (formerGroups?.isEmpty === false) formerGroups.recordPoints([point], 1);
       this.#entry.point(this.state.root, point);
     } catch (error) {
       this.failed(this.#nodeError(error));
@@ -259,6 +263,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     const { costs } = this.#deps;
     const isTimed = costs.start(count);
     try {
+      this.pipeline.formerGroups?.recordPoints(points, count);
       if (this.keepsRuns) sendRun(this.#entry, root, points, count);
       else {
         // Nodes overwrite this array with their own groups, so it is refilled for each run.

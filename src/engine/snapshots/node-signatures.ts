@@ -122,7 +122,10 @@ function fieldsReadBelow(window: NodeDefinition, nodes: readonly NodeDefinition[
 }
 
 /** Returns `undefined` unless the node groups single points by their tags. */
-function streamGroupingOf(node: NodeDefinition, isByName: boolean): GroupingRule | undefined {
+export function streamGroupingOf(
+  node: NodeDefinition,
+  isByName: boolean,
+): GroupingRule | undefined {
   const isFrom = node.type.method === "from";
   if (!isFrom && (node.type.method !== "groupBy" || inputType(node) !== "stream")) return undefined;
   const calls = new Calls(node.calls);
@@ -158,6 +161,11 @@ function describe(value: unknown): string {
     if (FORMATTING.has(key) || item?.kind === "node") return undefined;
     return typeof item === "bigint" ? String(item) : item;
   });
+}
+
+/** Hashes a part of a script, whatever its formatting. */
+export function hashOfValue(value: unknown): number {
+  return hash(describe(value));
 }
 
 function hash(...parts: readonly (string | number | undefined)[]): number {

@@ -1,7 +1,7 @@
 /** Decides where the contents of a snapshot go in a task whose script or ID may have changed. */
 
 import type { GroupTable } from "../groups/group-table.ts";
-import { type MappedNode, mapNodes } from "./node-mapping.ts";
+import { type MappedNode, mapNodes, type Predecessor } from "./node-mapping.ts";
 import type {
   NodeLayout,
   NodeStates,
@@ -50,17 +50,22 @@ export function planRestore(saved: TaskSnapshot, sources: SnapshotSources): Rest
     offset += tables;
     return sources.tables.slice(offset - tables, offset);
   });
+  const carried = saved.isDeleted ? [] : carriedCounts(saved.nodes, layouts, sources, mapping);
   const stateOf = (node: NodeStates, i: number): SavedNode | undefined => {
-    const { index = -1, keepsState = false } = mapping[i] ?? {};
+    const counts = saved.states[carried.find(({ to }) => to === i)?.from ?? -1]?.groups[0];
+    const { index = -1, keepsState: isSame = false } = mapping[i] ?? {};
+    const keepsState = isSame || carried.some(({ stats }) => stats === i);
     const state = saved.states[index];
-    if (state === undefined) return undefined;
+    if (state === undefined)
+      return counts && { version: node.version, groups: [counts], parts: [] };
     const isAlert = node.parts.at(-1)?.alert !== undefined;
     const wasWatched = layouts[index]?.isWatched === true;
     const keepsAll = keepsState && !saved.isDeleted;
     const kept = keepsState ? state.groups.slice(Number(wasWatched)) : [];
     // After a deletion, alerts resume from their topics, which the user may have reset too.
     const groups = saved.isDeleted && isAlert ? kept.map(withoutLevels) : kept;
-    if (node.layout.isWatched) groups.unshift((wasWatched && keepsAll && state.groups[0]) || []);
+    if (node.layout.isWatched)
+      groups.unshift(counts ?? ((wasWatched && keepsAll && state.groups[0]) || []));
     const all = state.parts.slice(0, names[index] && -1);
     const keepsTotals = keepsAll || (keepsState && saved.firing !== undefined);
     const parts = node.parts.map(({ loadsAllParts }, at): unknown =>
@@ -84,7 +89,11 @@ export function planRestore(saved: TaskSnapshot, sources: SnapshotSources): Rest
     return { from, to: owned[grouper]?.[0] };
   };
   return {
-    moves: current.map(moveOf),
+    moves: current.map((_, i) => {
+      // Counts belong to the groups of the parent's output, which are those of the `stats` node.
+      const node = carried.find(({ to }) => to === i)?.stats ?? i;
+      return moveOf(current[node] as NodeLayout, node);
+    }),
     tables: layouts.flatMap(({ tables }, index) =>
       Array.from({ length: tables }, (_, i) => owned[successors.get(index) ?? -1]?.[i]),
     ),
@@ -97,6 +106,32 @@ export function planRestore(saved: TaskSnapshot, sources: SnapshotSources): Rest
       !hasSameNodes ||
       JSON.stringify(saved.layouts) !== JSON.stringify(current),
   };
+}
+
+const SELECTING: ReadonlySet<string> = new Set(["from", "where", "groupby"]);
+
+/**
+ * The counts of a `stats` node are the state of its parent. They move if an edit has put another
+ * filter or grouping node there, because a `deadman` would otherwise forget its silent hosts.
+ */
+function carriedCounts(
+  names: readonly string[],
+  layouts: readonly NodeLayout[],
+  sources: SnapshotSources,
+  mapping: readonly (Predecessor | undefined)[],
+): readonly Record<"from" | "stats" | "to", number>[] {
+  const current = sources.nodes.map(({ layout }) => layout);
+  const parentOf = (all: readonly NodeLayout[], stats: number): number =>
+    all.findLastIndex(
+      ({ isWatched, origin }, i) => i < stats && isWatched && origin === all[stats]?.origin,
+    );
+  return mapping.flatMap((old, stats) => {
+    if (old?.keepsState !== false || kindOf(sources.names[stats] ?? "") !== "stats") return [];
+    const [from, to] = [parentOf(layouts, old.index), parentOf(current, stats)];
+    const above = [...names.slice(1, from + 1), ...sources.names.slice(1, to + 1)];
+    const selects = from > 0 && to > 0 && above.every((name) => SELECTING.has(kindOf(name)));
+    return selects && layouts[from]?.origin === current[to]?.origin ? { from, stats, to } : [];
+  });
 }
 
 /**

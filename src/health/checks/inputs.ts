@@ -2,6 +2,7 @@
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { IngressCount } from "#engine/ports.ts";
+import type { PartProblem } from "#lib/problems.ts";
 import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
 
@@ -10,23 +11,17 @@ export const brokenInputs: HealthCheck = {
     {
       id: "input:NAME",
       fires:
-        "A subscription, listener or broker fails or [lags behind](data-sources.md#lag-and-outages), or [recording rules](recording-rules.md#failures) cannot write their series.",
+        "A subscription, listener, broker, [service discovery](data-sources.md#service-discovery), UDF or sideload source fails or [lags behind](data-sources.md#lag-and-outages), or [recording rules](recording-rules.md#failures) cannot write their series.",
       advice: "check the sender and the log",
     },
   ],
   delay: "trouble-after",
 };
 
-/** A source that does not work, and why. */
-export interface BrokenSource {
-  readonly name: string;
-  readonly problem: string;
-  /** See `InputProblem`. */
-  readonly isBlind?: boolean;
-}
-
 export interface InputCheckDeps {
-  broken(): Iterable<BrokenSource>;
+  broken(): Iterable<PartProblem>;
+  /** The name of this member, if the cluster has others. */
+  member?(): string | undefined;
   ingress(): readonly IngressCount[];
   /** The database for the daemon's own statistics, which does not count as incoming data. */
   readonly ownDatabase: string;
@@ -54,11 +49,13 @@ export class InputCheck {
     );
     if (points !== this.#points) this.#lastPointMs = nowMs;
     this.#points = points;
-    return [...broken()].map(({ name, problem, isBlind }) => ({
+    const member = this.#deps.member?.();
+    const where = member === undefined ? "" : ` (on the member ${member}, and possibly others)`;
+    return [...broken()].map(({ name, subject = `The source ${name}`, problem, isBlind }) => ({
       kind: "input",
       name,
       level: isBlind ? CRITICAL : WARNING,
-      message: `The source ${name} ${problem}`,
+      message: `${subject} ${problem}${where}`,
     }));
   }
 }

@@ -9,26 +9,24 @@ import { tlsOf } from "#clients/tls-of.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { Clock } from "#lib/clock.ts";
-import { parseJson } from "#lib/formats/json.ts";
-import { readUserText } from "#lib/formats/user-text.ts";
-import { parseYaml } from "#lib/formats/yaml.ts";
 import { basicAuthorization } from "#lib/http/basic-authorization.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import { azureTargets } from "../discovery/azure.ts";
 import { awsOf, kubernetesOf } from "../discovery/cloud-access.ts";
 import { consulTargets } from "../discovery/consul.ts";
+import { targetsByDns } from "../discovery/dns.ts";
 import { ec2Targets } from "../discovery/ec2.ts";
+import { TargetFiles } from "../discovery/files.ts";
 import { gceTargets } from "../discovery/gce.ts";
 import { kubernetesTargets } from "../discovery/kubernetes.ts";
 import { marathonTargets } from "../discovery/marathon.ts";
 import { tritonTargets } from "../discovery/triton.ts";
+import { TARGET_FILE_POLL_MS } from "../limits.ts";
 import {
   type Discoverer,
   namedTargets,
-  readTargetFile,
   type TargetGroup,
   TargetSources,
-  targetsByDns,
 } from "../prometheus/targets.ts";
 import {
   DISCOVERY_SECTIONS,
@@ -49,19 +47,21 @@ const GOOGLE_SCOPE = "https://www.googleapis.com/auth/compute.readonly";
  */
 const FINDERS: { readonly [S in Exclude<Service, "static-discovery">]: Finder<S> } = {
   "file-discovery": {
-    refreshMs: 300_000,
+    refreshMs: TARGET_FILE_POLL_MS,
     async open({ files }) {
-      const places = new TargetSources();
-      return async (_, onProblem) => places.find(await pathsOf(files), targetsIn, onProblem);
+      const targets = new TargetFiles(files);
+      return (_, onProblem) => targets.find(onProblem);
     },
   },
   dns: {
     refreshMs: 30_000,
     async open({ "record-names": names, port, type }) {
       const places = new TargetSources();
-      const read = async (name: string) => [
-        { targets: await targetsByDns(name, type || "SRV", port, new Resolver()), labels: {} },
-      ];
+      const read = async (name: string) => {
+        const resolvConf = await readFile("/etc/resolv.conf", "utf8").catch(() => "");
+        const lookup = { type: type || "SRV", port, resolver: new Resolver(), resolvConf };
+        return [{ targets: await targetsByDns(name, lookup), labels: {} }];
+      };
       return (_, onProblem) => places.find(names, read, onProblem);
     },
   },
@@ -198,8 +198,9 @@ async function finding<S extends Exclude<Service, "static-discovery">>(
   const { refreshMs, open }: Finder<S> = FINDERS[service];
   const find = await open(element, clock);
   const interval = (element as { readonly "refresh-interval"?: DurationNs })["refresh-interval"];
+  const givenMs = milliseconds(interval ?? 0) || refreshMs;
   return {
-    refreshMs: milliseconds(interval ?? 0) || refreshMs,
+    refreshMs: service === "file-discovery" ? Math.min(givenMs, refreshMs) : givenMs,
     find: async (onProblem) => (await find({ clock }, onProblem)).map(withoutEmpty),
   };
 }
@@ -217,23 +218,4 @@ function elementOf<S extends Service>(service: S, id: string, config: DiscoveryC
 function withoutEmpty({ targets, labels }: TargetGroup): TargetGroup {
   const nonEmpty = Object.entries(labels).filter(([, value]) => value !== "");
   return { targets, labels: Object.fromEntries(nonEmpty) };
-}
-
-/** Expands `*` in file patterns. */
-async function pathsOf(patterns: readonly string[]): Promise<readonly string[]> {
-  const paths = patterns.map(async (pattern) => {
-    if (!pattern.includes("*")) return [pattern];
-    const found = new Bun.Glob(pattern).scan({ absolute: true, onlyFiles: true });
-    return (await Array.fromAsync(found)).sort();
-  });
-  return (await Promise.all(paths)).flat();
-}
-
-async function targetsIn(path: string): Promise<readonly TargetGroup[]> {
-  const text = readUserText(await readFile(path), path);
-  if (!path.endsWith(".json")) return readTargetFile(parseYaml(text));
-  // The YAML parser also reads JSON, but takes seconds for a large list.
-  const read = parseJson(text);
-  if (!read.ok) throw new Error(read.error);
-  return readTargetFile(read.value);
 }

@@ -5,10 +5,11 @@ import type { MqttInputConfig } from "#config/sections/inputs.ts";
 import type { KafkaEngine } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import type { PartProblem } from "#lib/problems.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
 import type { Store } from "#storage/store.ts";
 import { Batches } from "../batches.ts";
-import { type InputProblem, InputProblems } from "../input-problems.ts";
+import { InputProblems } from "../input-problems.ts";
 import { MQTT_MESSAGE_BYTES_MAX, MQTT_WRITE_BYTES } from "../limits.ts";
 import { messageWriter } from "../messages/message-chunks.ts";
 import { messageFormat } from "../messages/message-format.ts";
@@ -104,7 +105,7 @@ export class MqttInput {
     await this.#retained.close();
   }
 
-  problems(): readonly InputProblem[] {
+  problems(): readonly PartProblem[] {
     return this.#problems.list();
   }
 

@@ -10,12 +10,16 @@ import { readTlsFiles } from "#clients/tls-files.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
+import type { Cancel } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { basicAuthorization } from "#lib/http/basic-authorization.ts";
+import type { PartProblem } from "#lib/problems.ts";
 import type { Statistic } from "#lib/statistic.ts";
-import { SCRAPE_BYTES_MAX } from "../limits.ts";
+import type { Dbrp } from "#model/dbrp.ts";
+import { INPUT_RETRY_MS, RETIRED_TARGET_MS, SCRAPE_BYTES_MAX } from "../limits.ts";
 import { PointBatches } from "../point-batches.ts";
+import { RetiredTargets } from "../prometheus/retired-targets.ts";
 import { Scraper, type ScraperOptions, scrapeLimits } from "../prometheus/scraper.ts";
 import type { Labels } from "../prometheus/targets.ts";
 import { DISCOVERY_SECTIONS, type DiscoveryConfig } from "./discovery-sections.ts";
@@ -53,27 +57,51 @@ export async function openScrapers(
 const SECTIONS = ["scraper", ...DISCOVERY_SECTIONS] as const;
 type Sections = Pick<DaemonConfig, "scraper"> & DiscoveryConfig;
 
+interface OpenScraper {
+  readonly scraper: Scraper;
+  readonly dbrp: Dbrp;
+}
+
 class Scrapers implements PointInputs {
   readonly #deps: PointInputDeps;
   readonly #limits = scrapeLimits();
-  #open: readonly { readonly name: string; readonly scraper: Scraper }[] = [];
+  readonly #retired: RetiredTargets;
+  /** By name, like `#errors`. */
+  readonly #open = new Map<string, OpenScraper>();
+  /** Why scrapers cannot start. Their previous versions keep running. */
+  readonly #errors = new Map<string, string>();
+  #cancelRetry: Cancel = () => {};
   #reopening: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   constructor(deps: PointInputDeps) {
     this.#deps = deps;
+    this.#retired = new RetiredTargets({
+      clock: deps.clock,
+      current: ({ db, rp }) =>
+        [...this.#open.values()].flatMap(({ dbrp, scraper }) =>
+          dbrp.db === db && dbrp.rp === rp ? scraper.targets.map(({ tags }) => tags) : [],
+        ),
+      endGroups: (dbrp, messageOf) => deps.engine.endGroups(dbrp, messageOf),
+    });
   }
 
-  /**
-   * Restarts all scrapers, one call at a time. A scraper that cannot start is logged and skipped.
-   */
-  reopen(config: Sections): Promise<void> {
+  /** Restarts the scrapers, one call at a time. */
+  reopen(config: Sections, which: "all" | "failed" = "all"): Promise<void> {
     this.#reopening = this.#reopening.then(async () => {
-      await this.#closeAll();
       if (this.#isClosed) return;
+      this.#cancelRetry();
       const enabled = config.scraper.filter((section) => section.enabled);
-      const opened = await Promise.all(enabled.map((section) => this.#start(section, config)));
-      this.#open = opened.filter((one) => one !== undefined);
+      const names = new Set(enabled.map(({ name }) => name));
+      for (const name of new Set([...this.#open.keys(), ...this.#errors.keys()]).difference(names))
+        await this.#remove(name);
+      const due = enabled.filter(({ name }) => which === "all" || this.#errors.has(name));
+      await Promise.all(due.map((section) => this.#start(section, config)));
+      if (this.#errors.size > 0)
+        this.#cancelRetry = this.#deps.clock.after(
+          INPUT_RETRY_MS,
+          () => void this.reopen(config, "failed"),
+        );
     });
     return this.#reopening;
   }
@@ -81,50 +109,70 @@ class Scrapers implements PointInputs {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#reopening;
-    await this.#closeAll();
+    this.#cancelRetry();
+    this.#retired.close();
+    await Promise.all([...this.#open.values()].map(({ scraper }) => scraper.close()));
+  }
+
+  problems(): readonly PartProblem[] {
+    return [...new Set([...this.#errors.keys(), ...this.#open.keys()])].flatMap((name) => {
+      const problem = this.#errors.get(name) ?? this.#open.get(name)?.scraper.problem;
+      return problem ? { name: `scraper:${name}`, subject: `The scraper ${name}`, problem } : [];
+    });
   }
 
   statistics(): readonly Statistic[] {
-    return this.#open.map(({ name, scraper }) => ({
+    return [...this.#open].map(([name, { scraper }]) => ({
       name: "scraper",
       tags: { scraper: name },
       values: scraper.counters(),
     }));
   }
 
-  async #closeAll(): Promise<void> {
-    const open = this.#open;
-    this.#open = [];
-    await Promise.all(open.map(({ scraper }) => scraper.close()));
+  async #remove(name: string): Promise<void> {
+    const old = this.#open.get(name);
+    this.#errors.delete(name);
+    this.#open.delete(name);
+    if (old === undefined) return;
+    this.#retired.add(
+      old.dbrp,
+      old.scraper.targets.map(({ tags }) => tags),
+      RETIRED_TARGET_MS,
+    );
+    await old.scraper.close();
   }
 
-  async #start(section: Section, config: Sections) {
+  async #start(section: Section, config: Sections): Promise<void> {
     const { name, db, rp } = section;
     const { clock, engine } = this.#deps;
     const log = this.#deps.log.with({ service: "scraper", scraper: name });
     const batching = { db, rp, size: 5_000, pending: 10, timeoutMs: 1_000 };
     try {
       const { discovererOf } = await import("./discoverers.ts");
+      const of = { service: section["discoverer-service"], id: section["discoverer-id"] };
+      const discoverer = await discovererOf(of, config, clock);
+      const refreshMs = Number.isFinite(discoverer.refreshMs) ? discoverer.refreshMs : 0;
       const scraper = new Scraper({
         job: name,
         intervalMs: milliseconds(section["scrape-interval"]) || INTERVAL_MS,
-        discoverer: await discovererOf(
-          { service: section["discoverer-service"], id: section["discoverer-id"] },
-          config,
-          clock,
-        ),
+        discoverer,
         excluded: new Set(section.blacklist),
         ask: await scrapeFunction(section),
         limits: this.#limits,
         points: new PointBatches({ ...batching, clock, log, take: (chunk) => engine.take(chunk) }),
+        onDrop: (targets) => this.#retired.add({ db, rp }, targets, refreshMs + RETIRED_TARGET_MS),
         clock,
         log,
       });
-      await scraper.open();
-      return { name, scraper };
+      const old = this.#open.get(name)?.scraper;
+      const known = old?.targets;
+      this.#errors.delete(name);
+      this.#open.set(name, { scraper, dbrp: { db, rp } });
+      await Promise.all([old?.close(), scraper.open(known)]);
     } catch (error) {
-      log.error("failed to start scraper", { err: errorMessage(error) });
-      return undefined;
+      const err = errorMessage(error);
+      if (!this.#errors.has(name)) log.error("failed to start scraper", { err });
+      this.#errors.set(name, `cannot start: ${err}`);
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Describes the Kafka partitions that this member is too far behind on. */
 
-import type { InputProblem } from "../input-problems.ts";
+import type { PartProblem } from "#lib/problems.ts";
 import { KAFKA_LAG_REPORTED_MS } from "../limits.ts";
 import type { KafkaProgress } from "./partition-reader.ts";
 
@@ -16,7 +16,7 @@ export function formatLag({ topic, partition, lag, behindMs }: KafkaProgress): s
 }
 
 /** Returns one problem for each topic. Its name has no figures, because it identifies the alert. */
-export function lagProblems(progress: readonly KafkaProgress[]): readonly InputProblem[] {
+export function lagProblems(progress: readonly KafkaProgress[]): readonly PartProblem[] {
   const affected = progress.filter((one) => isLagging(one) || isHeld(one));
   return [...Map.groupBy(affected, ({ topic }) => topic)].map(([topic, own]) => {
     const numbers = own.map(({ partition }) => partition).sort((a, b) => a - b);

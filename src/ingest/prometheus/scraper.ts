@@ -8,16 +8,17 @@
  * deduplicate the resulting alerts.
  */
 
-import { type Cancel, type Clock, every } from "#lib/clock.ts";
+import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { Semaphore } from "#lib/semaphore.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { StructuredPoint } from "#model/line-protocol/structured-points.ts";
-import { SCRAPE_TARGETS_MAX, SCRAPES_IN_FLIGHT_MAX } from "../limits.ts";
+import { INPUT_RETRY_MS, SCRAPE_TARGETS_MAX, SCRAPES_IN_FLIGHT_MAX } from "../limits.ts";
 import type { PointBatches } from "../point-batches.ts";
+import type { TargetTags } from "./retired-targets.ts";
 import { SharedTexts, TargetSeries } from "./target-series.ts";
-import { type Discoverer, type Labels, tagsOf } from "./targets.ts";
+import { type Discoverer, type Labels, type TargetGroup, tagsOf } from "./targets.ts";
 import { readMetrics } from "./text-format.ts";
 
 export interface ScrapeResponse {
@@ -53,6 +54,8 @@ export interface ScraperOptions {
   readonly points: PointBatches;
   readonly clock: Clock;
   readonly log: Log;
+  /** Called with the targets that discovery has stopped listing. */
+  readonly onDrop?: (targets: readonly TargetTags[]) => void;
   /** Defaults to limits for this scraper alone. */
   readonly limits?: ScrapeLimits;
 }
@@ -61,8 +64,10 @@ interface Target {
   /** `host:port`. */
   readonly name: string;
   readonly labels: Labels;
+  readonly tags: TargetTags;
   readonly series: TargetSeries;
   cancel: Cancel;
+  isDropped: boolean;
   isAsked: boolean;
   isUp: boolean;
 }
@@ -71,6 +76,10 @@ export class Scraper {
   readonly #options: ScraperOptions;
   /** Keyed by address and labels, because one exporter may be scraped with different parameters. */
   readonly #targets = new Map<string, Target>();
+  /** The targets from before a reload. They stay until a discovery has succeeded completely. */
+  #inherited: readonly TargetGroup[] = [];
+  /** Why the last discovery has failed, in whole or in part. */
+  problem: string | undefined;
   #cancelRefresh: Cancel | undefined;
   #isClosed = false;
   readonly #counters = { scrapes: 0, scrapes_failed: 0, scrapes_skipped: 0, samples: 0 };
@@ -83,11 +92,18 @@ export class Scraper {
   }
 
   /** Resolves when the first discovery has succeeded or failed. */
-  async open(): Promise<void> {
+  async open(inherited: readonly TargetGroup[] = []): Promise<void> {
+    this.#inherited = inherited;
+    this.#setTargets(inherited);
     await this.#refresh();
-    const { clock, discoverer } = this.#options;
-    if (this.#isClosed || discoverer.refreshMs === Number.POSITIVE_INFINITY) return;
-    this.#cancelRefresh = every(clock, discoverer.refreshMs, () => void this.#refresh());
+  }
+
+  get targets(): readonly (TargetGroup & Pick<Target, "tags">)[] {
+    return [...this.#targets.values()].map(({ labels, name, tags }) => ({
+      targets: [name],
+      labels,
+      tags,
+    }));
   }
 
   async close(): Promise<void> {
@@ -105,40 +121,55 @@ export class Scraper {
   }
 
   async #refresh(): Promise<void> {
-    const { discoverer, excluded, log } = this.#options;
-    const found = new Map<string, { readonly name: string; readonly labels: Labels }>();
-    const onError = (err: string): void =>
-      log.error("service discovery partly failed, keeping the known targets", { err });
-    try {
-      for (const { targets, labels } of await discoverer.find(onError)) {
-        const labelsKey = JSON.stringify(Object.entries(labels).sort());
-        for (const name of targets) {
-          if (!excluded.has(name)) found.set(`${name} ${labelsKey}`, { name, labels });
-        }
-      }
-    } catch (error) {
-      log.error("service discovery failed, keeping the known targets", {
-        err: errorMessage(error),
-      });
-      return;
-    }
+    const { clock, discoverer, log } = this.#options;
+    const errors: string[] = [];
+    const found = await discoverer
+      .find((error) => errors.push(error))
+      .catch((error: unknown) => void errors.push(errorMessage(error)));
     if (this.#isClosed) return;
-    if (found.size > SCRAPE_TARGETS_MAX) {
-      log.error("too many scrape targets, ignoring the last ones", { targets: found.size });
+    if (errors.length === 0) this.#inherited = [];
+    const count = found === undefined ? 0 : this.#setTargets([...found, ...this.#inherited]);
+    const [err] = errors;
+    const problem =
+      err !== undefined
+        ? `cannot discover all of its targets, and keeps the known ones: ${err}`
+        : count > SCRAPE_TARGETS_MAX
+          ? `has more than ${SCRAPE_TARGETS_MAX} targets, and skips the others`
+          : undefined;
+    if (problem !== undefined && problem !== this.problem)
+      log.error("service discovery failed", { err: problem });
+    this.problem = problem;
+    const waitMs = Math.min(discoverer.refreshMs, err === undefined ? Infinity : INPUT_RETRY_MS);
+    if (waitMs < Infinity) this.#cancelRefresh = clock.after(waitMs, () => void this.#refresh());
+  }
+
+  /** Returns the number of targets, including those beyond the limit. */
+  #setTargets(groups: readonly TargetGroup[]): number {
+    const { excluded, job, onDrop } = this.#options;
+    const found = new Map<string, { readonly name: string; readonly labels: Labels }>();
+    for (const { targets, labels } of groups) {
+      const labelsKey = JSON.stringify(Object.entries(labels).sort());
+      for (const name of targets) {
+        if (!excluded.has(name)) found.set(`${name} ${labelsKey}`, { name, labels });
+      }
     }
-    for (const [key, { cancel }] of this.#targets) {
-      if (found.has(key)) continue;
-      cancel();
+    const dropped = [...this.#targets].filter(([key]) => !found.has(key));
+    for (const [key, target] of dropped) {
+      target.cancel();
+      target.isDropped = true;
       this.#targets.delete(key);
     }
+    onDrop?.(dropped.map(([, { tags }]) => tags));
     for (const [key, { name, labels }] of [...found].slice(0, SCRAPE_TARGETS_MAX)) {
       if (this.#targets.has(key)) continue;
-      const tags = tagsOf({ job: this.#options.job, instance: name, ...labels });
+      const tags = tagsOf({ job, instance: name, ...labels });
       const series = new TargetSeries(tags, this.#texts);
-      const target = { name, labels, series, cancel: () => {}, isAsked: false, isUp: false };
+      const state = { cancel: () => {}, isDropped: false, isAsked: false, isUp: false };
+      const target = { name, labels, tags, series, ...state };
       this.#targets.set(key, target);
       this.#await(target);
     }
+    return found.size;
   }
 
   #await(target: Target): void {
@@ -187,7 +218,7 @@ export class Scraper {
       }
       target.isUp = false;
     }
-    if (this.#isClosed) return;
+    if (this.#isClosed || target.isDropped) return;
     const tell = (measurement: string, value: number): void => {
       const metric = { name: measurement, labels: NO_LABELS };
       read.push(series.point(measurement, metric, value, atMs));

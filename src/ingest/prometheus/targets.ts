@@ -1,7 +1,6 @@
-/** Target discovery for scrapers: static lists, files and DNS. */
+/** The targets of scrapers, and the interface of service discovery. */
 
 import { errorMessage } from "#lib/errors.ts";
-import { isRecord } from "#lib/is-record.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -64,49 +63,5 @@ export class TargetSources {
     });
     this.#known = new Map(await Promise.all(found));
     return [...this.#known.values()].flat();
-  }
-}
-
-/**
- * Validates the content of a Prometheus file discovery file: `[{"targets": […], "labels": {…}}]`.
- * Throws if it is invalid.
- */
-export function readTargetFile(value: unknown): readonly TargetGroup[] {
-  if (!Array.isArray(value)) throw new Error("must hold a list of targets and labels");
-  return value.map((group: unknown) => {
-    const { targets, labels = {} } = (group ?? {}) as Partial<Record<keyof TargetGroup, unknown>>;
-    const isList = Array.isArray(targets) && targets.every((target) => typeof target === "string");
-    const isTable = isRecord(labels);
-    if (!isList || !isTable)
-      throw new Error("each element must have targets, a list, and perhaps labels");
-    const texts = Object.entries(labels).map(([name, held]) => [name, String(held)] as const);
-    return { targets, labels: Object.fromEntries(texts) };
-  });
-}
-
-/** The subset of `node:dns/promises` that discovery uses. */
-export interface Resolver {
-  resolveSrv(name: string): Promise<readonly { readonly name: string; readonly port: number }[]>;
-  resolve4(name: string): Promise<readonly string[]>;
-  resolve6(name: string): Promise<readonly string[]>;
-}
-
-/**
- * Resolves a name to targets. `port` applies to A and AAAA records, while SRV records have their
- * own. Rejects if the lookup fails.
- */
-export async function targetsByDns(
-  name: string,
-  type: string,
-  port: number,
-  resolver: Resolver,
-): Promise<readonly string[]> {
-  switch (type) {
-    case "A":
-      return (await resolver.resolve4(name)).map((address) => `${address}:${port}`);
-    case "AAAA":
-      return (await resolver.resolve6(name)).map((address) => `${hostIn(address)}:${port}`);
-    default:
-      return (await resolver.resolveSrv(name)).map((record) => `${record.name}:${record.port}`);
   }
 }

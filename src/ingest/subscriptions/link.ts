@@ -23,6 +23,7 @@ export interface LinkOptions
   extends Pick<ServerDeps, "hostname" | "httpPort" | "tokens" | "dedup" | "random" | "log"> {
   /** One for each URL. */
   readonly clients: readonly InfluxClient[];
+  readonly localAddressFor?: ((url: string) => Promise<string | undefined>) | undefined;
   readonly write: (chunk: WriteChunk) => Promise<WriteOutcome>;
 }
 
@@ -38,6 +39,8 @@ export class SubscriptionLink {
   silent: 2 | 3 | undefined;
   /** The naming mode that the last pass used. */
   mode: SubscriptionMode | undefined;
+  /** The error of the last pass, if InfluxDB has responded with it. */
+  refusal: string | undefined;
   /** The error of the last pass, or "" if it succeeded. */
   #error = "";
   #destinations: ReadonlyMap<string, Destination> = new Map();
@@ -74,14 +77,33 @@ export class SubscriptionLink {
     return this.#servers.filter(({ running, used }) => !used || running.has(key)).length || 1;
   }
 
+  get hasLocalAddress(): boolean {
+    return this.#servers.some(({ localAddress }) => localAddress !== undefined);
+  }
+
+  /** Finds the address by which each server reaches this host. A failure keeps the last one. */
+  async locate(): Promise<void> {
+    const { localAddressFor } = this.#options;
+    if (localAddressFor === undefined || this.section["kapacitor-hostname"] !== "") return;
+    const urls = [...new Set(this.section.urls)];
+    await Promise.allSettled(
+      this.#servers.map(async (server, i) => {
+        server.localAddress = await localAddressFor(urls[i] ?? "");
+      }),
+    );
+  }
+
   /** Runs one pass. Throws the first error without undoing earlier changes. */
   async pass(names: SubscriptionNames, signal: AbortSignal): Promise<void> {
     this.counters.passes += 1;
     try {
       await this.#pass(names, signal);
       this.#error = "";
+      this.refusal = undefined;
     } catch (error) {
       this.#error = errorMessage(error);
+      const isRefused = error instanceof InfluxError && (error.status ?? 500) < 500;
+      this.refusal = isRefused ? this.#error : undefined;
       this.counters.failures += 1;
       throw error;
     }

@@ -27,6 +27,8 @@ export interface DownInfluxdb {
   readonly downMs: number;
 }
 
+const NEVER = Number.NEGATIVE_INFINITY;
+
 /** Times are monotonic. */
 interface Server {
   readonly name: string;
@@ -40,13 +42,19 @@ interface Server {
 
 class Origin implements PointOrigin {
   servers: readonly Server[] = [];
-  writtenMs = 0;
+  writtenMs = NEVER;
+  readonly #key: string;
   readonly #clock: Clock;
   readonly #onWatch: () => void;
 
-  constructor(clock: Clock, onWatch: () => void) {
+  constructor(key: string, clock: Clock, onWatch: () => void) {
+    this.#key = key;
     this.#clock = clock;
     this.#onWatch = onWatch;
+  }
+
+  get id(): string {
+    return JSON.stringify([this.#key, ...this.servers.map(({ name }) => name)]);
   }
 
   watch(): void {
@@ -83,13 +91,24 @@ export class SubscriptionOutages {
     const key = `${sender} ${keyOf(policy)}`;
     if (only === undefined || (this.#origins.size >= ORIGINS_MAX && !this.#origins.has(key)))
       return undefined;
-    const origin = this.#origins.getOrInsertComputed(
-      key,
-      () => new Origin(clock, () => this.#startPinging()),
-    );
+    const origin = this.#originOf(key);
     origin.servers = servers;
     origin.writtenMs = clock.monoMs();
     if (other === undefined) this.#recordUp(only);
+    return origin;
+  }
+
+  /** Returns the origin of a snapshot. After a restart, its InfluxDB is down until it has responded. */
+  restore(id: string): PointOrigin {
+    const [key = "", ...names] = JSON.parse(id) as readonly string[];
+    const origin = this.#originOf(key);
+    if (origin.servers.length === 0) origin.servers = names.map((name) => this.#serverOf(name));
+    origin.watch();
+    for (const server of origin.servers) {
+      if (server.heardMs !== NEVER) continue;
+      server.down ??= { sinceMs: this.#deps.clock.monoMs(), problem: "no response yet" };
+      void this.#pingIfSilent(server);
+    }
     return origin;
   }
 
@@ -121,7 +140,7 @@ export class SubscriptionOutages {
       this.#recordUp(server);
     } catch (error) {
       if (server.heardMs < startMs)
-        server.down ??= { sinceMs: startMs, problem: errorMessage(error) };
+        server.down = { sinceMs: server.down?.sinceMs ?? startMs, problem: errorMessage(error) };
     }
     server.isPinging = false;
   }
@@ -132,11 +151,18 @@ export class SubscriptionOutages {
     server.down = undefined;
   }
 
+  #originOf(key: string): Origin {
+    return this.#origins.getOrInsertComputed(
+      key,
+      () => new Origin(key, this.#deps.clock, () => this.#startPinging()),
+    );
+  }
+
   #serverOf(name: string): Server {
     return this.#servers.getOrInsertComputed(name, () => ({
       name,
       source: `influxdb:${name}`,
-      heardMs: 0,
+      heardMs: NEVER,
       isWatched: false,
       isPinging: false,
       down: undefined,

@@ -82,6 +82,8 @@ export class ServerSubscriptions {
    * subscriptions which the last pass has dropped, because their writes may still be in flight.
    */
   used: readonly Destination[] | undefined;
+  /** Replaces the default `hostname` if the server runs on another host. */
+  localAddress: string | undefined;
   readonly #deps: ServerDeps;
 
   constructor(deps: ServerDeps) {
@@ -289,7 +291,8 @@ export class ServerSubscriptions {
   }
 
   #address(): ReturnType<typeof dataAddress> {
-    return dataAddress(this.#deps.section, this.#deps);
+    const { hostname, httpPort, section } = this.#deps;
+    return dataAddress(section, { hostname: this.localAddress ?? hostname, httpPort });
   }
 
   /** Drops a subscription, tolerating that another member has dropped it first. */

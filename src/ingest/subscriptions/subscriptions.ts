@@ -15,6 +15,7 @@ import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { type Cancel, type Clock, every, sleep } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import type { PartProblem, ReportsProblems } from "#lib/problems.ts";
 import type { Random } from "#lib/random.ts";
 import {
   ABANDONED_MAX,
@@ -58,6 +59,8 @@ export interface SubscriptionsOptions {
   readonly identity: SubscriptionIdentity;
   /** The global `hostname`. */
   readonly hostname: string;
+  /** Set if `hostname` is the default. Returns the address to use instead, for the InfluxDB at this URL. */
+  readonly localAddressFor?: (url: string) => Promise<string | undefined>;
   /** Port of the HTTP API. */
   readonly httpPort: number;
   /** Set if `[http] auth-enabled` is on, in which case subscriptions carry tokens. */
@@ -99,7 +102,7 @@ interface ManagedLink {
   named: string;
 }
 
-export class Subscriptions {
+export class Subscriptions implements ReportsProblems {
   /** Deduplicates writes while a subscription is being replaced. */
   readonly dedup: WriteDedup;
   readonly replicas: ReplicaDedup;
@@ -235,6 +238,21 @@ export class Subscriptions {
     );
   }
 
+  /** An InfluxDB that is down is reported through the rules that lack its data. */
+  problems(): readonly PartProblem[] {
+    const refusals = this.#links.flatMap(({ link: { refusal, section } }) => {
+      if (refusal === undefined || this.#isAssumed) return [];
+      const problem = `refuses to manage subscriptions: ${refusal}. If no rule needs them, set disable-subscriptions = true`;
+      return {
+        name: `subscriptions:${section.name}`,
+        subject: `The InfluxDB ${section.name}`,
+        problem,
+      };
+    });
+    const problem = "cannot send its writes to this member";
+    return [...this.silent.map((name) => ({ name, problem })), ...refusals];
+  }
+
   /**
    * The likely reason why no points of a retention policy arrive, or `undefined` without an InfluxDB.
    * `isOwn` is true if this member has a subscription that it shares with no other.
@@ -286,7 +304,18 @@ export class Subscriptions {
       influxClientOf({ ...section, urls: [url] }, clock, sharedSecret),
     );
     const log = this.#options.log.with({ influxdb: section.name });
-    const options = { clients, hostname, httpPort, tokens, dedup, random, log, write };
+    const { localAddressFor } = this.#options;
+    const options = {
+      clients,
+      localAddressFor,
+      hostname,
+      httpPort,
+      tokens,
+      dedup,
+      random,
+      log,
+      write,
+    };
     const link = new SubscriptionLink(section, options);
     const stop = new AbortController();
     const life = { cancelTick: () => {}, turn: Promise.resolve(), pending: 0 };
@@ -316,6 +345,7 @@ export class Subscriptions {
     const { link, stop } = managed;
     const run = async (): Promise<void> => {
       if (this.#closed || stop.signal.aborted) return;
+      await link.locate();
       this.#noteClusterId();
       managed.named = this.#namedNow(link);
       const names = this.#namesOf(link);
@@ -413,30 +443,29 @@ export class Subscriptions {
     return this.#options.others?.() ?? [];
   }
 
-  #namesOf({ section }: SubscriptionLink): SubscriptionNames {
-    const names = subscriptionNames(section, this.#otherSubscribers(section), this.#abandoned);
+  #namesOf(own: SubscriptionLink): SubscriptionNames {
+    const { section } = own;
+    const names = subscriptionNames(section, this.#otherSubscribers(own), this.#abandoned);
     // Two sections may refer to the same InfluxDB, so do not drop the other section's
     // subscriptions.
     const others = this.#links.flatMap(({ link }) => {
       if (link.section.name === section.name) return [];
-      const { by, mode } = subscriptionNames(
-        link.section,
-        this.#otherSubscribers(link.section),
-        [],
-      );
+      const { by, mode } = subscriptionNames(link.section, this.#otherSubscribers(link), []);
       return by[mode];
     });
     return { ...names, former: names.former.filter((name) => !others.includes(name)) };
   }
 
-  #otherSubscribers(section: InfluxdbSection): OtherSubscribers {
+  #otherSubscribers({ hasLocalAddress, section }: SubscriptionLink): OtherSubscribers {
     const others = this.#others();
     const address = addressOf(dataAddress(section, this.#options));
     return {
       clusterId: this.#linkedClusterId,
       serverId: this.#options.identity.serverId,
       hasOthers: others.length > 0,
-      isShared: others.some(({ dataAddresses }) => dataAddresses.includes(address)),
+      // Members on different hosts all announce `localhost`.
+      isShared:
+        !hasLocalAddress && others.some(({ dataAddresses }) => dataAddresses.includes(address)),
     };
   }
 

@@ -18,11 +18,14 @@ export interface YamlRules {
   readonly optionTexts?: readonly string[];
 }
 
+/** Converts a scalar, given its YAML 1.1 value and its text. */
+export type ScalarReader = (value: unknown, text: string) => unknown;
+
 /**
  * Throws `LineError`. With `rules`, it also throws for a value that parses as a comment, as in
  * `channel: #ops`.
  */
-export function yamlValue(text: string, rules?: YamlRules): unknown {
+export function yamlValue(text: string, rules?: YamlRules, read?: ScalarReader): unknown {
   // Data files can be large, so only what aliases add is limited.
   const options = { allowsDuplicates: true, nodesMax: YAML_NODES_MAX + text.length };
   const { tree, more } = parseYamlTree(text, options);
@@ -30,7 +33,8 @@ export function yamlValue(text: string, rules?: YamlRules): unknown {
     throw new LineError(more, "a second definition begins behind ---; give each a file of its own");
   const lines = rules === undefined ? [] : text.split("\n");
   const convert = (node: YamlTree, texts: readonly string[] = []): unknown => {
-    if (node.kind === "text") return scalarOf(node.value, node.line);
+    if (node.kind === "text")
+      return read ? read(numberOf(node.value), node.text) : scalarOf(node.value, node.line);
     if (node.kind === "list") return node.items.map((item) => convert(item));
     const members = [...node.members].map(([key, member]) => {
       const name = key.toLowerCase();
@@ -52,9 +56,9 @@ export function yamlValue(text: string, rules?: YamlRules): unknown {
 }
 
 /** Like `yamlValue`, with the line in the error's message. */
-export function parseYaml(text: string): unknown {
+export function parseYaml(text: string, read?: ScalarReader): unknown {
   try {
-    return yamlValue(text);
+    return yamlValue(text, undefined, read);
   } catch (error) {
     throw error instanceof LineError ? new Error(`line ${error.line}: ${error.message}`) : error;
   }
@@ -65,20 +69,23 @@ export function parseYaml(text: string): unknown {
  * text's size in memory. Only a plain top-level map can be split. Anything else is parsed in one
  * step.
  */
-export function* parseYamlInPieces(text: string): Generator<undefined, unknown> {
-  if (text.length <= YAML_PIECE_LENGTH || !isDivisible(text)) return parseYaml(text);
+export function* parseYamlInPieces(
+  text: string,
+  read?: ScalarReader,
+): Generator<undefined, unknown> {
+  if (text.length <= YAML_PIECE_LENGTH || !isDivisible(text)) return parseYaml(text, read);
   const whole: Record<string, unknown> = {};
   for (let at = 0; at < text.length;) {
     const end = endOfPiece(text, at);
     let piece: unknown;
     try {
-      piece = parseYaml(text.slice(at, end));
+      piece = parseYaml(text.slice(at, end), read);
     } catch {
       // Either the split was inside a value or the file is invalid. Parsing it whole handles both.
-      return parseYaml(text);
+      return parseYaml(text, read);
     }
     if (typeof piece === "object" && piece !== null) Object.assign(whole, piece);
-    else if (piece !== null) return parseYaml(text);
+    else if (piece !== null) return parseYaml(text, read);
     at = end;
     yield;
   }
@@ -114,10 +121,14 @@ function checkComment(key: string, lines: readonly string[], line = 0): void {
   );
 }
 
-/** Integers are parsed as bigints to preserve their digits. The safe ones become numbers. */
 function scalarOf(value: unknown, line: number): unknown {
   if (typeof value === "number" && !Number.isFinite(value))
     throw new LineError(line, `unsupported value: ${value}`);
+  return numberOf(value);
+}
+
+/** Integers are parsed as bigints to preserve their digits. The safe ones become numbers. */
+function numberOf(value: unknown): unknown {
   return typeof value === "bigint" && Number.isSafeInteger(Number(value))
     ? Number(value)
     : (value ?? null);

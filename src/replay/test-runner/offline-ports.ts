@@ -156,6 +156,7 @@ class OfflinePoints implements PointWriter {
         this.lines.push(`${targetText(target)}: ${line}`);
         return true;
       },
+      held: () => [],
       close: () => Promise.resolve(),
     };
   }

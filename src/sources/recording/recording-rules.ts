@@ -2,6 +2,7 @@
 
 import type { OpenGroup, Recorder, RunningGroup } from "#engine/prometheus/recording-group.ts";
 import type { Cancel } from "#lib/clock.ts";
+import type { PartProblem } from "#lib/problems.ts";
 import { GroupRun, type GroupRunDeps } from "./group-run.ts";
 import { GroupStatuses } from "./group-statuses.ts";
 
@@ -57,7 +58,7 @@ export class RecordingRules implements Recorder {
   }
 
   /** One problem for each `[[prometheus]]` entry to which a group cannot write, or has lost samples. */
-  writeProblems(): readonly { name: string; problem: string; isBlind: boolean }[] {
+  problems(): readonly PartProblem[] {
     const sinceMs = this.#deps.clock.monoMs() - this.#deps.lossReportedMs;
     const problems = new Map<string, { problem: string; isBlind: boolean }>();
     for (const { run } of this.#groups.values()) {

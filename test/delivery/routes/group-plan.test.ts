@@ -22,6 +22,7 @@ function plan(alerts, { ackMs, isIncomplete, nowMs = 200, ...groups } = {}) {
     silences: { covering: ({ id }) => alerts[id].isMuted && { id: "s", ends: { ms: 1, ns: 0 } } },
     inhibition: { inhibits: () => false },
     routing: { inhibitorOf() {} },
+    isRecovering: () => false,
     confirmation: { isUnconfirmed: (_, { isHeld }) => isHeld },
     failures: { has: () => false },
     acks: {

@@ -19,6 +19,7 @@ function plan({ flags, grouped, isAlone = true, silence, inhibitor, ...state }) 
     silences: { covering: (alert) => (silence?.(alert) ? "s" : undefined) },
     inhibition: { inhibits: ({ category, tags }) => category === "disk" && tags.host === "a" },
     routing: { inhibitorOf: () => inhibitor },
+    isRecovering: () => false,
   };
   const isFiring = latest.level !== OK;
   const alert = { topic: "t", id: "a", hash: 1, isFiring, changedMs: 150, ...grouped };

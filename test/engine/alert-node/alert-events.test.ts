@@ -283,9 +283,9 @@ test.each([
 ])("with %p, a new grouping resolves a group's alert as %j", (more, ends) => {
   const { alerts, events, published, store } = nodeOf(`.topic('t')${more}`);
   for (const topic of ["t", "old"]) store(topic, "x");
-  events.resolveGroup({ id: "x", movedFrom: ["old"] }, at(200));
+  events.resolveGroup({ id: "x", movedFrom: ["old"] }, { at: at(200), why: "Regrouped." });
   expect(published()).toEqual(ends);
-  for (const { details } of alerts.events) expect(details).toContain("by other tags now.");
+  for (const { details } of alerts.events) expect(details).toContain("Regrouped.");
 });
 
 test.each([

@@ -103,3 +103,26 @@ test("a failed write counts as a node error, and the task fails until a write su
   observer.onStatus(undefined);
   expect([...t.engine.failingTasks()]).toEqual([]);
 });
+
+test("after a crash, the points that the last snapshot held are written once", async () => {
+  const saved = new Map();
+  const snapshots = {
+    load: (task) => saved.get(task),
+    save: async (task, snapshot) => void saved.set(task, JSON.parse(JSON.stringify(snapshot))),
+  };
+  const boot = () => {
+    const t = new TestEngine({ snapshots, snapshotIntervalMs: 60_000 });
+    t.start("t", "stream|from()|influxDBOut()");
+    return t;
+  };
+  const first = boot();
+  await first.write("m v=1 1");
+  first.outside.points.held = [
+    [{ db: "db", rp: "rp", precision: "ns", consistency: "" }, ["m v=1 1"]],
+  ];
+  first.clock.advance(61_000);
+  const second = boot();
+  expect(second.outside.points.lines).toEqual(["db.rp ns: m v=1 1"]);
+  second.clock.advance(61_000);
+  expect(boot().outside.points.lines).toEqual([]);
+});

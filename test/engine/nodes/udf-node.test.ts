@@ -112,6 +112,28 @@ describe("@f()", () => {
     expect(udfs.opened[4]?.spec.delayMs).toBe(1_000);
   });
 
+  test("a crash that may have lost points is reported for five minutes", async () => {
+    const { engine, udfs } = engineWith();
+    engine.start("t", "stream|from()@f()");
+    udfs.opened[0].receiver.ready();
+    await engine.write("m v=1");
+    udfs.opened[0].receiver.failed(new Error("it broke"), "broken");
+    udfs.opened[1].receiver.ready();
+    engine.clock.advance(299_000);
+    expect(engine.engine.failure("t")).toEndWith("had not processed are lost: it broke");
+    engine.clock.advance(1_000);
+    expect(engine.engine.failure("t")).toBe("");
+  });
+
+  test("a rejected state is a warning of the task", () => {
+    const { engine, udfs } = engineWith();
+    engine.start("t", "stream|from()@f()");
+    udfs.opened[0].receiver.stateRejected(new Error("unknown format"));
+    expect(engine.engine.warnings("t")).toEqual([
+      "f2: the UDF has rejected its saved state, and starts without it: unknown format",
+    ]);
+  });
+
   test("points beyond its buffer are dropped and counted", async () => {
     const { engine, udfs } = engineWith();
     engine.start("t", "stream|from()@f()");

@@ -1,7 +1,7 @@
 /** The section of a scraper and the labels of a target decide on the requests to the target. */
 
 import { afterEach, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadConfig } from "#config/load.ts";
@@ -12,6 +12,7 @@ import { Closers } from "#lib/closers.ts";
 import { logTo, silentLog } from "#lib/log.ts";
 import { readChunk } from "#test/ingest/support/sent-points.ts";
 import { TestEngine } from "#test/support/engine.ts";
+import { NOBODY_PORT } from "#test/support/nobody.ts";
 import { until } from "#test/support/until.ts";
 
 const closers = new Closers();
@@ -139,3 +140,102 @@ discoverer-id = "hosts"`);
   await until("it is asked", () => asked.length > 0);
   expect(errors).toEqual([]);
 });
+
+/** The recipe for exporters that are down has fired for the only target of a file. */
+async function withDownTarget() {
+  const scratch = mkdtempSync(join(tmpdir(), "kapacitor-scrapers-"));
+  closers.push(() => rmSync(scratch, { recursive: true }));
+  const path = join(scratch, "hosts.yml");
+  const listed = `- targets: ["127.0.0.1:${NOBODY_PORT}"]\n  labels: {instance: web1}`;
+  writeFileSync(path, listed);
+  const configWith = (id: string) => {
+    const text = `data_dir = "/nowhere"
+[[file-discovery]]
+enabled = true
+id = "hosts"
+files = ["${path}"]
+[[scraper]]
+enabled = true
+name = "node"
+db = "db"
+rp = "rp"
+type = "prometheus"
+scrape-interval = "15s"
+discoverer-service = "file-discovery"
+discoverer-id = "${id}"`;
+    return loadConfig({ file: { path: "test.toml", text } }).config;
+  };
+  let [config, onChange] = [configWith("hosts"), (_sections) => {}];
+  const overrides = {
+    current: () => config,
+    onCurrent(listener) {
+      onChange = listener;
+    },
+  };
+  const t = new TestEngine();
+  const recipe = readFileSync("docs/recipes/target-down.tick", "utf8").replace(/^dbrp.*/m, "");
+  t.start("t", `${recipe}.topic('x')`);
+  const parts = { clock: t.clock, log: silentLog, engine: t.engine };
+  const scrapers = await openScrapers(overrides, parts, closers);
+  const runUntil = (what, isDone) =>
+    until(what, () => {
+      t.clock.advance(5_000);
+      return isDone();
+    });
+  const counters = () => scrapers.statistics()[0].values;
+  const messages = () => t.alerts.events.map(({ message }) => message);
+  await runUntil("the alert", () => messages().length > 0);
+  return {
+    path,
+    listed,
+    runUntil,
+    counters,
+    messages,
+    problems: () => scrapers.problems().map(({ problem }) => problem),
+    reload(id: string) {
+      config = configWith(id);
+      onChange(["scraper"]);
+    },
+    async scrapeMore() {
+      const before = counters().scrapes;
+      await runUntil("further scrapes", () => counters().scrapes > before + 4);
+    },
+  };
+}
+
+const DOWN = "web1 of the job node is down";
+
+test.each([
+  ["emptied", (path) => writeFileSync(path, "# retired")],
+  ["deleted", (path) => rmSync(path)],
+])("when its file is %s, a target's alert ends", async (_how, change) => {
+  const { counters, messages, path, problems, runUntil } = await withDownTarget();
+  change(path);
+  await runUntil("the recovery", () => messages().length > 1);
+  expect(messages()).toEqual([DOWN, "web1 of the job node is no longer discovered"]);
+  expect([counters().targets, problems()]).toEqual([0, []]);
+});
+
+test("a file that is empty only for a moment ends no alert", async () => {
+  const { counters, listed, messages, path, runUntil, scrapeMore } = await withDownTarget();
+  writeFileSync(path, "");
+  await runUntil("the target is dropped", () => counters().targets === 0);
+  writeFileSync(path, listed);
+  await scrapeMore();
+  expect(messages()).toEqual([DOWN]);
+});
+
+test.each([
+  ["hosts", "cannot discover all of its targets"],
+  ["typo", 'cannot start: there is no enabled [[file-discovery]] with id = "typo"'],
+])(
+  "after a reload with the ID %s, a failed discovery keeps its targets and their alerts",
+  async (id, problem) => {
+    const { messages, path, problems, reload, runUntil, scrapeMore } = await withDownTarget();
+    writeFileSync(path, "- targets: [");
+    reload(id);
+    await runUntil("the problem", () => problems()[0]?.includes(problem) === true);
+    await scrapeMore();
+    expect(messages()).toEqual([DOWN]);
+  },
+);

@@ -186,8 +186,8 @@ ${more}`;
       );
   }
 
-  silence(name: string, value: string, isEqual = true): void {
-    this.call(({ clock, silences }) => {
+  silence(name: string, value: string, isEqual = true) {
+    return this.call(({ clock, silences }) => {
       const [starts, matchers] = [clock.now(), [{ name, value, isEqual, isRegex: false }]];
       const ends = { ms: starts.ms + 30 * DAY_MS, ns: 0 };
       return silences.create({ matchers, starts, ends, startsNow: true, author: "a", comment: "" });

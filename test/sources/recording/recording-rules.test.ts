@@ -133,7 +133,7 @@ describe("the store", () => {
     };
     await site.tick();
     expect(site.series).toEqual({ "good{host=a}": "10:1" });
-    expect(site.members[0].writeProblems()).toEqual([
+    expect(site.members[0].problems()).toEqual([
       {
         name: "remote-write:main",
         isBlind: true,
@@ -146,13 +146,11 @@ describe("the store", () => {
     const { site } = siteWith([rule("r", "up")]);
     site.beforeWrite = () => Promise.reject(ERRORS.down);
     await site.tick(4);
-    expect(site.members[0].writeProblems()).toMatchObject([
-      { problem: expect.stringContaining("503") },
-    ]);
+    expect(site.members[0].problems()).toMatchObject([{ problem: expect.stringContaining("503") }]);
     site.beforeWrite = async () => {};
     await site.tick();
     expect(site.series).toEqual({ "r{host=a}": "10:1 20:1 30:1 40:1 50:1" });
-    expect(site.members[0].writeProblems()).toEqual([]);
+    expect(site.members[0].problems()).toEqual([]);
   });
 
   test("a final status is reported, and not retried", async () => {
@@ -177,7 +175,7 @@ describe("the store", () => {
     expect(site.series).toEqual({ "pods{host=old}": all, "jobs{host=a}": all });
     expect(errorsOf(running)).toEqual([expect.stringContaining("active series limit"), ""]);
     expect([site.holds("pods"), site.holds("jobs")]).toEqual([true, false]);
-    expect(site.members[0].writeProblems()).toMatchObject([{ isBlind: true }]);
+    expect(site.members[0].problems()).toMatchObject([{ isBlind: true }]);
   });
 
   test("a rate limit is retried after Retry-After, and leaves no gap", async () => {
@@ -188,7 +186,7 @@ describe("the store", () => {
     site.beforeWrite = async () => {};
     await site.tick(2);
     expect(site.series).toEqual({ "r{host=a}": "10:1 20:1 30:1 40:1 50:1" });
-    expect(site.members[0].writeProblems()).toEqual([]);
+    expect(site.members[0].problems()).toEqual([]);
   });
 
   test("a write that is always throttled is dropped and reported, and later ones arrive", async () => {
@@ -197,11 +195,11 @@ describe("the store", () => {
     await site.tick(16);
     expect(site.series["r{host=a}"]).toMatch(/^20:1 .* 160:1$/);
     expect(running.counts).toMatchObject({ samples_dropped: 1, samples_written: 15 });
-    expect(site.members[0].writeProblems()).toMatchObject([
+    expect(site.members[0].problems()).toMatchObject([
       { problem: expect.stringMatching(/has missed samples.*429/), isBlind: false },
     ]);
     await site.tick(6);
-    expect(site.members[0].writeProblems()).toEqual([]);
+    expect(site.members[0].problems()).toEqual([]);
   });
 
   test("a rate limit drops nothing of the backlog of a long outage", async () => {

@@ -26,6 +26,7 @@ import type { ClosingWindow } from "../../batches/closing-window.ts";
 import type { QueryReport } from "../../batches/query-report.ts";
 import type { Edge } from "../../edge.ts";
 import type { PointFilter } from "../../filters/point-filters.ts";
+import { type AbsenceReporter, FormerGroups } from "../../groups/former-groups.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
 import type { GroupState } from "../../groups/group-state.ts";
 import type { GroupTable } from "../../groups/group-table.ts";
@@ -85,6 +86,7 @@ export interface NodeDeps {
   isInexactAt(node: RunningNode, dataMs: number): boolean;
   run(node: RunningNode, run: () => void): void;
   watchedBy(definition: NodeDefinition): GroupCounts;
+  addFormerGroups(former: FormerGroups): void;
   onStart(definition: NodeDefinition, run: () => void): void;
   /** Registers a callback to run, or a filter to release, when the task stops. */
   onStop(end: Stopper): void;
@@ -488,6 +490,12 @@ export class RunningNode implements NodeContext {
 
   watched(): GroupCounts {
     return this.#host.watchedBy(this.definition);
+  }
+
+  formerGroups(reporter: AbsenceReporter): FormerGroups {
+    const former = new FormerGroups(this, reporter);
+    this.#host.addFormerGroups(former);
+    return former;
   }
 
   recordPointsOf(definition: NodeDefinition): LastPoints {
