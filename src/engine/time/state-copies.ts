@@ -9,6 +9,7 @@
 
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import type { ClosingWindow } from "../batches/closing-window.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { NodeContext } from "../node.ts";
 import type { StateCodec } from "../snapshots/snapshot.ts";
@@ -27,10 +28,12 @@ export class StateCopies<S> {
   readonly #marks: GroupMarks;
   readonly #states: CopiedStates<S>;
   readonly #copies: GroupState<S>;
+  readonly #closing: ClosingWindow;
 
   private constructor(context: NodeContext, marks: GroupMarks, states: CopiedStates<S>) {
     this.#marks = marks;
     this.#states = states;
+    this.#closing = context.closingWindow;
     this.#copies = context.groupState(states);
   }
 
@@ -48,6 +51,7 @@ export class StateCopies<S> {
     const { newestMs } = mark;
     const kind = mark.record(timeMs, this.#marks.now);
     const copy = this.#copies.size === 0 ? undefined : this.#copies.get(group);
+    this.#closing.hasDiscardedState = copy !== undefined && kind !== "old" && kind !== "clock step";
     if (kind === "old" && isBeyond(newestMs, timeMs))
       return copy ?? this.#copies.set(group, this.#states.copy(state));
     if (copy !== undefined) this.#copies.delete(group);

@@ -125,6 +125,14 @@ describe.each([
     },
   );
 
+  test("an incident that begins while the clock is briefly wrong does not resolve when it is corrected", async () => {
+    const sender = new Sender(script);
+    await sender.report(40, 8);
+    await sender.report(97, 14, { offsetS: -3_600, everyS: 4 });
+    await sender.report(97, 14);
+    expect(sender.levels).toBe("CRITICAL");
+  });
+
   test("an alert keeps firing while its host's clock is set back, and then recovers", async () => {
     const sender = new Sender(script);
     await sender.report(97, 14);
