@@ -20,6 +20,7 @@ const count = (n: number, one: string, many = `${one}s`): string =>
 
 export function dataFindings({ data, field }: BacktestAlert, at: FormatTime): readonly Finding[] {
   const selectors = data.selectors.map((one) => selectorFinding(one, at));
+  const sources = [...selectors, ...cacheFindings(data.cache, at)];
   if (data.points === 0) {
     const end = data["ended-at"];
     if (end !== undefined) {
@@ -27,12 +28,13 @@ export function dataFindings({ data, field }: BacktestAlert, at: FormatTime): re
         ? "did not close a window with it in this time range. Try a longer one"
         : "passed none of it on";
       return [
-        ...selectors,
+        ...sources,
         warning(`Nothing was evaluated: ${nodeLabel(end.node)} received data, but ${why}.`),
       ];
     }
     if (selectors.length > 0) return [...selectors, note("The query returned no results.")];
     return [
+      ...sources,
       warning(
         "No data reached the alert node: either there is none, or a query or filter excluded all of it.",
       ),
@@ -43,9 +45,24 @@ export function dataFindings({ data, field }: BacktestAlert, at: FormatTime): re
   const which =
     lacking === data.points ? "None of them has a" : `${count(lacking, "point")} had no`;
   return [
-    ...selectors,
+    ...sources,
     note(`Evaluated ${amount}, from ${at(data.first)} to ${at(data.last)}.`),
     ...(lacking === 0 ? [] : [warning(`${which} value for ${JSON.stringify(field)}.`)]),
+  ];
+}
+
+function cacheFindings(cache: BacktestAlert["data"]["cache"], at: FormatTime): readonly Finding[] {
+  if (cache === undefined) return [];
+  const fields = cache["all-fields"] ? "every field" : "only the fields that rules read";
+  const [gap] = cache.gaps;
+  const others =
+    cache.gaps.length > 1 ? `, and ${count(cache.gaps.length - 1, "more period")}` : "";
+  return [
+    note(`The server's point cache has ${fields}, from ${at(cache.start)} to ${at(cache.stop)}.`),
+    ...(gap
+      ? [warning(`It may lack points from ${at(gap.start)} to ${at(gap.stop)}${others}.`)]
+      : []),
+    ...(cache.partial ? [warning("It has only the partitions that this member has read.")] : []),
   ];
 }
 

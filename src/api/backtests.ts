@@ -105,6 +105,15 @@ export const BacktestData = named("BacktestData", {
     }),
   ),
   selectors: list(SelectorData, "The selectors of the script's PromQL queries."),
+  cache: Type.Optional(
+    object({
+      start: time("If the points came from the server's point cache, the time of the first one."),
+      stop: time(),
+      "all-fields": boolean("False if the cache has kept only the fields that rules read."),
+      partial: boolean("True if other members get other points, which this member lacks."),
+      gaps: list(object({ start: time(), stop: time() }), "The periods that the cache lacks."),
+    }),
+  ),
 });
 export type BacktestData = Static<typeof BacktestData>;
 
@@ -160,8 +169,7 @@ export const endpoints = {
     id: "runBacktest",
     access: "team",
     owner: "script",
-    summary:
-      "Returns the alerts that a script would have raised on a recording or on InfluxDB data.",
+    summary: "Returns the alerts that a script would have raised on a recording or on past data.",
     body: BacktestBody,
     response: BacktestReport,
     errors: [400, 404, 500],

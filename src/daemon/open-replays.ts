@@ -110,7 +110,7 @@ export async function openReplays(deps: ReplayServicesDeps, closers: Closers) {
     },
   });
   const runInChildProcess = backtestProcess(clock);
-  const sources = { queries, rawQueries, runInChildProcess };
+  const sources = { queries, rawQueries, runInChildProcess, cached: deps.engine.cached };
   const backtests = new BacktestService({ recordings, language, clock, random, ...sources });
   await recordings.open();
   await replays.open();

@@ -109,7 +109,7 @@ export class InProcessEngine implements EngineHost, KafkaEngine {
       inexact: new InexactResults(services.clock, services.log),
       deadmen: this.deadmen,
       currentWrite: { write: undefined },
-      withheldMs: () => overload.withheldMs,
+      withheldMs: services.withheldMs ?? (() => overload.withheldMs),
       skippedWork: (task) => this.#skips.record(task),
     };
     this.#master = new TaskMaster(
@@ -389,6 +389,16 @@ export class InProcessEngine implements EngineHost, KafkaEngine {
 
   measurements(name?: string): readonly KnownMeasurement[] {
     return this.#table.measurements(name).filter(({ points }) => points > 0);
+  }
+
+  /** Lists the measurements that tasks read, each with the fields that none of them needs. */
+  unreadFields(): readonly (Dbrp & { readonly measurement: string; readonly unread: string[] })[] {
+    return this.#table.measurements().flatMap(({ db, rp, measurement, fields }) => {
+      const wants = this.#master.fork.wantsOf(db, rp, measurement);
+      if (wants === false) return [];
+      const unread = Object.keys(fields).filter((name) => wants !== true && !wants.includes(name));
+      return { db, rp, measurement, unread: unread.sort() };
+    });
   }
 
   series(): Iterable<Series> {

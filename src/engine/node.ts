@@ -37,7 +37,7 @@ import type { KafkaPartitions } from "./kafka/kafka-partitions.ts";
 import type { PeriodCursor } from "./missed-periods/period-cursor.ts";
 import type { TaskCatchUp } from "./missed-periods/task-catch-up.ts";
 import type { LastPoints } from "./points/last-points.ts";
-import type { EngineServices, RunningTask } from "./ports.ts";
+import type { EngineServices, NeedsServices, RunningTask } from "./ports.ts";
 import type { NodeInput } from "./receiver.ts";
 import type { ReplicatedAlerts } from "./replication/ports.ts";
 import type { FieldNeeds } from "./runtime/projection.ts";
@@ -282,7 +282,7 @@ export interface NodeSpec<Options> {
    * need. Defaults to all fields. Unneeded fields are not parsed, so a node that exports whole
    * points needs all of them.
    */
-  needs?(options: Options, below: FieldNeeds, input: number, services: EngineServices): FieldNeeds;
+  needs?(options: Options, below: FieldNeeds, input: number, services: NeedsServices): FieldNeeds;
   /**
    * True if the node forwards its input points unchanged and without buffering. Later nodes can
    * then fetch deferred fields.

@@ -216,13 +216,25 @@ export const http = defineSection({
 
 export const replay = defineSection({
   name: "replay",
-  doc: "Storage for recordings.",
+  doc: "Storage for recordings and recent points.",
   fields: {
     dir: text("./replay", {
       doc: "Directory for recordings. If this key is not set, an existing directory is reused, or one is created in `data_dir`.",
     }),
+    "past-size": text("2g", {
+      numbers: true,
+      doc: "Maximum size of the cache of the last day's points, which gives charts and backtests without InfluxDB. Give bytes, or a number with the suffix k, m or g. 0 turns the cache off.",
+    }),
   },
-  validate: ([element]) => (element?.dir === "" ? inSection("must specify dir") : undefined),
+  validate([element]) {
+    if (element?.dir === "") return inSection("must specify dir");
+    const size = element?.["past-size"] ?? "0";
+    return byteSize(size) === undefined
+      ? inSection(
+          `past-size: ${JSON.stringify(size)} is not a size; use a value such as 512m or 2g`,
+        )
+      : undefined;
+  },
 });
 
 export const storage = defineSection({

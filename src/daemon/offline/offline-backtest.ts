@@ -7,6 +7,7 @@ import type { BacktestReport, SelectorData } from "#api/backtests.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { backtest } from "#replay/backtest/backtest.ts";
 import { backtestCase } from "#replay/backtest/backtest-case.ts";
+import type { CacheRequest } from "#replay/cache/cache-reader.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { varsFromJson } from "#tick/vars.ts";
 import { zoneOffsetMs } from "../process/machine-zone.ts";
@@ -19,6 +20,7 @@ export interface OfflineBacktest {
   readonly vars: unknown;
   readonly dbrps: readonly Dbrp[];
   readonly files: readonly string[];
+  readonly cache?: CacheRequest | undefined;
   readonly task: string;
   readonly selectors?: readonly SelectorData[];
 }

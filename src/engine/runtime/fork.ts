@@ -265,6 +265,11 @@ export class Fork {
     return this.#routeOf(series).wantsFirst;
   }
 
+  /** Like `wantsFirst`, for a whole measurement. */
+  wantsOf(db: string, rp: string, measurement: string): boolean | readonly string[] {
+    return this.#route(db, rp, measurement).wantsFirst;
+  }
+
   close(): void {
     releaseSlot(this.#slot);
   }

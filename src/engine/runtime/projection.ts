@@ -14,7 +14,7 @@ import { referencesOf } from "#tick/syntax/inspect.ts";
 import { Calls } from "../calls.ts";
 import { FIELDS_NEEDED_MAX, SHARED_VALUES_MAX } from "../limits.ts";
 import type { AnyNodeSpec } from "../node.ts";
-import type { EngineServices } from "../ports.ts";
+import type { NeedsServices } from "../ports.ts";
 import { SharedValues } from "../shared-values.ts";
 
 /** The list may include `DEFER_OTHERS`. */
@@ -57,7 +57,7 @@ export function withReferences(
 export function sourceNeeds(
   nodes: readonly NodeDefinition[],
   specs: ReadonlyMap<string, AnyNodeSpec>,
-  services: EngineServices,
+  services: NeedsServices,
 ): readonly SourceNeeds[] {
   const below = new Map<NodeDefinition, FieldNeeds>();
   const found: SourceNeeds[] = [];

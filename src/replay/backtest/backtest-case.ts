@@ -6,7 +6,10 @@
 import { measurementsOf } from "#engine/runtime/task-input.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
+import { formatPoint } from "#model/line-protocol/format.ts";
+import { SeriesTable } from "#model/series-table.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
+import { type CacheRequest, cachedPoints } from "../cache/cache-reader.ts";
 import { endOfResultLine } from "../recordings/batch-line.ts";
 import { openBatchRecording } from "../recordings/batch-reader.ts";
 import type { RecordedBatch } from "../recordings/recorded-batch.ts";
@@ -36,7 +39,8 @@ export async function backtestCase(
     sections.set("batch", excerpt.text());
   } else {
     const isNamed = script.dbrps.length > 0;
-    await lines(run.files[0] ?? "", measurementsOf(script.nodes), isNamed, excerpt);
+    if (run.cache !== undefined) cachedLines(run.cache, isNamed, excerpt);
+    else await lines(run.files[0] ?? "", measurementsOf(script.nodes), isNamed, excerpt);
     sections.set("in", excerpt.text());
   }
   sections.set("events", "");
@@ -112,6 +116,15 @@ async function lines(
       if (name === undefined || !(wanted.has("") || wanted.has(name))) continue;
       const ms = Number(line.slice(line.lastIndexOf(" ") + 1)) / 1e6;
       if (!excerpt.add(directive, line, ms)) return;
+    }
+  }
+}
+
+function cachedLines(request: CacheRequest, isNamed: boolean, excerpt: Excerpt): void {
+  for (const points of cachedPoints(request, new SeriesTable())) {
+    for (const point of points) {
+      const [{ db, rp }, line] = [point.series, formatPoint(point)];
+      if (line && !excerpt.add(isNamed ? `@from ${db} ${rp}` : "", line, point.timeMs)) return;
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Runs backtests: finds the alerts that a script would have raised on a recording, or on recent
- * data in InfluxDB.
+ * data in InfluxDB or else in the point cache.
  *
  * The data is written to a file, and a child process runs the script on it (`backtest.ts`), so the
  * daemon's CPU time and memory are not affected. The process is killed if the request is aborted.
@@ -24,6 +24,8 @@ import { uuid4 } from "#lib/uuid.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Language, VarsJson } from "#tasks/ports.ts";
 import type { ScriptResult } from "#tick/environment.ts";
+import { CACHE_DAMAGED, CACHE_EMPTY, type CacheRequest } from "../cache/cache-reader.ts";
+import { type CacheSource, cacheRequestOf } from "../cache/cache-source.ts";
 import { recordBatches } from "../recordings/record-batches.ts";
 import type { RecordingService } from "../recordings/recording-service.ts";
 import { recordExtremes } from "./history-extremes.ts";
@@ -36,7 +38,13 @@ import {
   PROGRESS_KEPT_MS,
   WANTED_SERIES_MAX,
 } from "./limits.ts";
-import { hasPast, seriesCondition, type Tags, withNarrowQueries } from "./own-series.ts";
+import {
+  hasPast,
+  seriesCondition,
+  type Tags,
+  usableTags,
+  withNarrowQueries,
+} from "./own-series.ts";
 import { previewQuery } from "./query-preview.ts";
 import { selectorData } from "./selector-data.ts";
 
@@ -49,6 +57,8 @@ export interface BacktestJob {
   readonly vars: VarsJson;
   readonly dbrps: readonly Dbrp[];
   readonly files: readonly string[];
+  /** Replaces `files`. */
+  readonly cache?: CacheRequest | undefined;
   readonly task: string;
   readonly selectors: readonly SelectorData[];
   readonly wants: BacktestOutput;
@@ -61,6 +71,7 @@ export interface BacktestDeps {
   readonly language: Pick<Language, "evaluate" | "parseVars">;
   readonly queries: BatchSource;
   readonly rawQueries: RawQueries;
+  readonly cached?: CacheSource | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** Runs a job in a child process. Rejects with the error that the process reports. */
@@ -71,6 +82,8 @@ const NO_DATA = { code: "no-backtest-data" } as const;
 const TOO_LONG = `the backtest took longer than ${BACKTEST_MS_MAX / 1000} s: choose a shorter time range`;
 
 const WITHOUT_INFLUXDB = "add it as [[influxdb]] to the configuration, or choose a recording";
+
+type Data = HistoryFile & { readonly cache?: CacheRequest };
 
 export class BacktestService {
   readonly #deps: BacktestDeps;
@@ -169,7 +182,7 @@ export class BacktestService {
     const cancel = clock.after(BACKTEST_MS_MAX, () => late.abort(new Error(TOO_LONG)));
     const signal = AbortSignal.any([gone, late.signal]);
     const report = recordings.files.livePathOf(uuid4(random));
-    let data: HistoryFile | undefined;
+    let data: Data | undefined;
     try {
       data = await this.#data(body, script, signal);
       const job = {
@@ -177,6 +190,7 @@ export class BacktestService {
         vars: body.vars ?? {},
         dbrps: body.dbrps ?? [],
         files: [data.path],
+        cache: data.cache,
         task: body.id ?? "backtest",
         selectors: this.#selectors.get(data.path) ?? [],
         wants,
@@ -184,7 +198,11 @@ export class BacktestService {
       };
       return await abortable(this.#deps.runInChildProcess(job, signal), signal);
     } catch (error) {
-      throw signal.aborted ? signal.reason : error;
+      if (signal.aborted) throw signal.reason;
+      const message = errorMessage(error);
+      if (message === CACHE_DAMAGED) this.#deps.cached?.cache.discard();
+      const isOfCache = message === CACHE_DAMAGED || message === CACHE_EMPTY;
+      throw isOfCache ? new RequestError("invalid", message, NO_DATA) : error;
     } finally {
       cancel();
       data?.release();
@@ -213,7 +231,7 @@ export class BacktestService {
   }
 
   /** Returns the file with the input data, and fetches it if it is not cached. */
-  async #data(body: BacktestBody, script: ScriptResult, signal: AbortSignal): Promise<HistoryFile> {
+  async #data(body: BacktestBody, script: ScriptResult, signal: AbortSignal): Promise<Data> {
     const { recordings, clock } = this.#deps;
     const id = body.recording ?? "";
     if (id !== "") {
@@ -271,11 +289,18 @@ export class BacktestService {
       }
     } catch (error) {
       recordings.files.remove(path);
-      // A stream recording can replace data that InfluxDB does not provide.
-      if (script.type !== "stream" || signal.aborted || error instanceof UnknownInfluxdb)
-        throw error;
+      if (script.type !== "stream" || signal.aborted) throw error;
+      const { cached } = this.#deps;
+      const wanted = { dbrps, series: usableTags(script.nodes, series) };
+      const range = { fromMs: start.ms, toMs: stop.ms };
+      const cache = cached && (await cacheRequestOf(cached, script.nodes, wanted, range, now.ms));
+      if (typeof cache === "object") return { path: cache.path, cache, release() {} };
+      // A stream recording can replace data that neither provides.
+      if (error instanceof UnknownInfluxdb)
+        throw cache ? new RequestError("invalid", cache, NO_DATA) : error;
       const reason = error instanceof RequestError ? error.reason : "failed";
-      throw new RequestError(reason, errorMessage(error), { ...NO_DATA, cause: error });
+      const message = errorMessage(error) + (cache ? `, and ${cache}` : "");
+      throw new RequestError(reason, message, { ...NO_DATA, cause: error });
     }
     return this.#past.keep(key, path);
   }

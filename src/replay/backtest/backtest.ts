@@ -21,6 +21,9 @@ import type { Dbrp } from "#model/dbrp.ts";
 import { ThresholdPositions } from "#rules/threshold/threshold-positions.ts";
 import type { NodeDefinition, TaskType, TickValue } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
+import { CacheFeed } from "../cache/cache-feed.ts";
+import type { CacheRequest } from "../cache/cache-reader.ts";
+import { CACHED_POINTS_MAX } from "../cache/limits.ts";
 import {
   type OfflineDeps,
   OfflineEngine,
@@ -58,6 +61,8 @@ export interface BacktestRun {
   readonly dbrps: readonly Dbrp[];
   /** Paths of recordings, in the order of a batch task's queries. */
   readonly files: readonly string[];
+  /** Replaces `files`. */
+  readonly cache?: CacheRequest | undefined;
   /** The task ID to use in alert templates. */
   readonly task: string;
   /** Known only if the data was fetched from a database. */
@@ -75,7 +80,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
   const { vars, type, task } = run;
   const options = { environment, vars, ...(type === undefined ? {} : { type }) };
   const evaluated = evaluateScript(run.script, options);
-  const collector = new EventCollector();
+  const collector = new EventCollector(run.cache ? CACHED_POINTS_MAX : BACKTEST_POINTS_MAX);
   const {
     script,
     alerts,
@@ -88,10 +93,9 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
   if (alerts.length === 0) {
     throw new Error("the script has no alert node: there is nothing to backtest");
   }
-  const recording = await openRecording(script.type, run.files, {
-    from: undefined,
-    precision: "ns",
-  });
+  const cached = run.cache && new CacheFeed(run.cache);
+  const recording =
+    cached ?? (await openRecording(script.type, run.files, { from: undefined, precision: "ns" }));
   const queries = queriesOf(evaluated);
   if (queries !== recording.queries) {
     throw new Error(`the task has ${queries} queries, the recording ${recording.queries}`);
@@ -102,6 +106,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
       start: recording.start,
       takesBatches: true,
       sideloads,
+      isInGap: cached?.isInGap.bind(cached),
       raised: (event) => collector.addEvent(event),
     },
   );
@@ -126,7 +131,10 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
       const own = groups[i] ?? new Map<string, EvaluatedGroup>();
       return {
         ...shown(alert, own, collector, alerts.length),
-        data: dataOf(alert, run.selectors ?? [], stats),
+        data: {
+          ...dataOf(alert, run.selectors ?? [], stats),
+          ...(cached && { cache: cached.describe() }),
+        },
         pending: pendingOf(alert, own, status?.examples ?? [], collector.of(alert.topic).firing),
       };
     }),
@@ -153,12 +161,17 @@ interface TopicEvents {
 class EventCollector {
   sweep = (): void => {};
   readonly #byTopic = new Map<string, TopicEvents>();
+  readonly #pointsMax: number;
   #points = 0;
+
+  constructor(pointsMax: number) {
+    this.#pointsMax = pointsMax;
+  }
 
   countPoint(): void {
     if (++this.#points % SWEEP_POINTS === 0) this.sweep();
-    if (this.#points > BACKTEST_POINTS_MAX) {
-      throw new Error(`more than ${BACKTEST_POINTS_MAX} points: choose a shorter time range`);
+    if (this.#points > this.#pointsMax) {
+      throw new Error(`more than ${this.#pointsMax} points: choose a shorter time range`);
     }
   }
 

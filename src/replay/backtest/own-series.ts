@@ -45,7 +45,10 @@ function overwrites({ calls, type }: NodeDefinition, tag: string): boolean {
 }
 
 /** Keeps the tags by which the whole script can be narrowed. */
-function usableTags(nodes: readonly NodeDefinition[], series: readonly Tags[]): readonly Tags[] {
+export function usableTags(
+  nodes: readonly NodeDefinition[],
+  series: readonly Tags[],
+): readonly Tags[] {
   const isUsable = (tag: string): boolean =>
     nodes.every((node) => !overwrites(node, tag) && (isPerPoint(node) || groupsBy(node, tag)));
   const usable = new Set([...new Set(series.flatMap(Object.keys))].filter(isUsable));

@@ -50,6 +50,8 @@ export interface OfflineOptions {
   readonly hasTaskTopics?: boolean;
   /** Defaults to the files set in `outside`. */
   readonly sideloads?: SideloadSource | undefined;
+  /** True while the data lacks points that its senders have sent. */
+  readonly isInGap?: ((ms: number) => boolean) | undefined;
   /** Called with every event, which is then not kept in `events`. */
   readonly raised?: (event: RaisedEvent) => void;
 }
@@ -116,6 +118,7 @@ export class OfflineEngine {
       alerts: this.alerts.nodes,
       server,
       isOffline: true,
+      withheldMs: () => (options.isInGap?.(clock.now().ms) ? Number.POSITIVE_INFINITY : 0),
       hasTaskTopics: options.hasTaskTopics === true,
       zoneOffsetMs: (ms) => deps.zoneOffsetMs?.(ms) ?? 0,
       taskFailed: (_task, error) => {

@@ -79,7 +79,7 @@ function shifted(point: Point, shift: DurationNs): Point {
   return new Point(point.series, point.shape, point.values, ms, ns);
 }
 
-function follow({ clock }: OfflineEngine, ms: number, ns: number): void {
+export function follow({ clock }: OfflineEngine, ms: number, ns: number): void {
   const now = clock.now();
   if (compareTime(ms, ns, now.ms, now.ns) <= 0) return;
   clock.advance(ms - now.ms + (ns - now.ns) / 1e6);

@@ -210,6 +210,8 @@ async function backtestThreshold(
   const body = { id, script, vars: vars as Vars, dbrps, start, stop };
   const packed = await backtests.run(body, "report", signal);
   const report = JSON.parse(Buffer.from(Bun.gunzipSync(packed)).toString()) as BacktestReport;
+  if (report.alerts.some(({ data }) => data.cache))
+    return { why: "finding a threshold needs a week of data in InfluxDB" };
   const past = recent.map((wake) => ({
     id: wake.id,
     from: wake.beganMs,

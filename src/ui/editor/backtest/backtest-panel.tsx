@@ -3,6 +3,7 @@
 import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import { nodeLabel } from "#api/node-label.ts";
 import { Dropdown } from "../../components/form.tsx";
+import { formatTime } from "../../components/format.ts";
 import { escapeHidden } from "../../components/name.tsx";
 import { BacktestChart } from "./backtest-chart.tsx";
 import { useMarks } from "./context.ts";
@@ -43,7 +44,11 @@ export function BacktestPanel(props: Props) {
       <div>
         {isShown && (
           <Result
-            when={backtestRequest?.choice.words ?? ""}
+            when={
+              alert.data.cache
+                ? `Since ${formatTime(Date.parse(alert.data.cache.start))}`
+                : (backtestRequest?.choice.words ?? "")
+            }
             alert={alert}
             outcome={outcome}
             exact={props.exact}

@@ -88,7 +88,7 @@ export function BacktestDataSelect({ type, task, onChoose }: Props) {
           ))}
         </optgroup>
       )}
-      <optgroup label="Database">
+      <optgroup label="Past data">
         {HOURS.map(([hours, words]) => (
           <option key={hours} value={String(hours)}>
             {words}

@@ -1,0 +1,82 @@
+/** Works out for which time the point cache has what a script reads. */
+
+import type { SourceNeeds } from "#engine/runtime/projection.ts";
+import type { Dbrp } from "#model/dbrp.ts";
+import { ALL_FIELDS_RATE_MAX } from "./limits.ts";
+
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A time in which the cache has kept the same fields of all that arrived. */
+export interface Span extends Period {
+  /**
+   * Set if it has kept only what rules read. It is the JSON of an object that has the unread fields of
+   * each measurement that is read, by `measurementKey`.
+   */
+  readonly omitted: string | null;
+}
+
+export interface Coverage extends Period {
+  readonly hasAllFields: boolean;
+  /** The periods within it in which the server did not run, or did not keep the script's fields. */
+  readonly gaps: readonly Period[];
+  /** The parts of those gaps whose points lack fields. */
+  readonly skipped: readonly Period[];
+}
+
+export const measurementKey = ({ db, rp }: Dbrp, name: string): string =>
+  JSON.stringify([db, rp, name]);
+
+/**
+ * `range` begins after the evicted points. Points from before the first span were backfilled, and count
+ * as complete. Returns a string that says what is lacking, if no span of the range has the fields.
+ */
+export function coverageOf(
+  all: readonly Span[],
+  range: Period,
+  dbrps: readonly Dbrp[],
+  needs: readonly SourceNeeds[],
+): Coverage | string {
+  const spans = all
+    .map((span, i) => (i === 0 ? { ...span, fromMs: range.fromMs } : span))
+    .filter(({ fromMs, toMs }) => fromMs < range.toMs && toMs > range.fromMs);
+  const lacking = spans.map((span) => lackingIn(span, dbrps, needs));
+  const usable = spans.filter((_, i) => lacking[i] === undefined);
+  const [first, last] = [usable[0], usable.at(-1)];
+  if (first === undefined || last === undefined) {
+    const why = `above ${ALL_FIELDS_RATE_MAX} lines per second, it keeps only what enabled rules read`;
+    return spans.length === 0 ? "has no points of this time" : `lacks ${lacking.at(-1)}: ${why}`;
+  }
+  return {
+    fromMs: Math.max(range.fromMs, first.fromMs),
+    toMs: Math.min(range.toMs, last.toMs),
+    hasAllFields: usable.every(({ omitted }) => omitted === null),
+    skipped: spans
+      .filter((span) => !usable.includes(span) && span.fromMs < last.fromMs)
+      .map(({ fromMs, toMs }) => ({ fromMs, toMs })),
+    gaps: usable
+      .slice(1)
+      .map(({ fromMs }, i) => ({ fromMs: (usable[i] as Span).toMs, toMs: fromMs }))
+      .filter(({ fromMs, toMs }) => fromMs < toMs),
+  };
+}
+
+function lackingIn(
+  { omitted }: Span,
+  dbrps: readonly Dbrp[],
+  needs: readonly SourceNeeds[],
+): string | undefined {
+  if (omitted === null) return undefined;
+  const unread: Readonly<Record<string, readonly string[]>> = JSON.parse(omitted);
+  for (const { fields, measurement } of needs) {
+    // A task usually lists databases that do not all have the measurement.
+    const lists = dbrps.flatMap((dbrp) => [unread[measurementKey(dbrp, measurement)]]);
+    if (lists.every((list) => list === undefined))
+      return measurement ? `the measurement ${JSON.stringify(measurement)}` : "some measurements";
+    const field = lists.flat().find((name) => name && (fields === "all" || fields.has(name)));
+    if (field !== undefined) return `the field ${JSON.stringify(field)}`;
+  }
+  return undefined;
+}
