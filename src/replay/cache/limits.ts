@@ -13,7 +13,7 @@ export const CACHED_RATE_MAX = 5_000;
 
 /** The cache leaves this much of the disk free, and takes at most this share of its free space. */
 export const DISK_RESERVE_BYTES = 1024 ** 3;
-export const DISK_SHARE_MAX = 0.25;
+export const DISK_PERCENT_MAX = 25;
 
 /** The points that wait in memory for their block to fill. Beyond it, the oldest are written early. */
 export const CACHE_BUFFER_BYTES_MAX = 48 * 1024 * 1024;

@@ -201,7 +201,7 @@ export class PointCache implements PointKeeper {
     const room = free + own;
     this.#bytesMax = Math.min(
       bytesMax,
-      room * limits.DISK_SHARE_MAX,
+      (room * limits.DISK_PERCENT_MAX) / 100,
       room - limits.DISK_RESERVE_BYTES,
     );
     // Deleting block by block would take too long, and needs space itself.
