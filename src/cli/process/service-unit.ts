@@ -3,7 +3,10 @@
 /** These variables would change what the executable does; see `bun --help`. */
 const NEVER_SET = ["BUN_BE_BUN", "BUN_OPTIONS"] as const;
 
-/** Longer than the daemon's own limit, `STOP_TIME_MAX_MS`. */
+/**
+ * Longer than the daemon's own limit, `STOP_TIME_MAX_MS`. With `KillMode=mixed`, only the daemon gets
+ * SIGTERM, so that exec handlers can finish and UDFs can save their state in that time.
+ */
 const STOP_SECONDS = 45;
 
 /**
@@ -70,7 +73,6 @@ ExecReload=/bin/sh -c 'kill -HUP $$MAINPID'
 UnsetEnvironment=${NEVER_SET.join(" ")}
 Restart=on-failure
 RestartSec=${RESTART_SECONDS}
-# Only the daemon gets SIGTERM, so that exec handlers can finish and UDFs can save their state.
 KillMode=mixed
 TimeoutStopSec=${STOP_SECONDS}
 LimitNOFILE=65536
