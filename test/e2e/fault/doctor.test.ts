@@ -68,7 +68,7 @@ describe("a cluster on one host", () => {
   test("no problems: a summary, exit 0, and every check in JSON", async () => {
     for (const at of [0, 1, 2]) {
       await says(() => doctor(at), {
-        stdout: `3 members, 3 responded, 33 checks: no problems\nNotifications: every receiver is up to date\n${leftOut("tls")}\n`,
+        stdout: `3 members, 3 responded, 33 checks: health alerts notify nobody\nNotifications: every receiver is up to date\n${leftOut("tls")}\n`,
         stderr: "",
         code: 0,
       });
@@ -95,7 +95,7 @@ describe("a cluster on one host", () => {
     cluster.members.pop();
     try {
       expect(cli("kapacitorctl", "doctor", "-url", alone.process.url)).toMatchObject({
-        stdout: `1 member, 1 responded, 1 check: no problems\nNotifications: every receiver is up to date\n${leftOut("members, tls")}\n`,
+        stdout: `1 member, 1 responded, 1 check: health alerts notify nobody\nNotifications: every receiver is up to date\n${leftOut("members, tls")}\n`,
         code: 0,
       });
     } finally {
