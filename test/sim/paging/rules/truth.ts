@@ -44,6 +44,7 @@ export function* explain(history, { deadline }) {
       "is silenced": isMuted({ ...one, isInhibited: false }),
       "is inhibited": one.isInhibited,
       "has acknowledged": one.ack,
+      "has snoozed": one.ack,
       "route needs severity": !matches(one, history.setup),
       "request failed": history.stepsIn(["break"], 0, at).length > 0,
       "nobody is on call": false,
