@@ -195,7 +195,8 @@ export class Member {
       const how = started.exitCode ?? started.signalCode;
       throw new Error(`${this.name} exited with ${how}:\n${this.logTail()}`);
     });
-    actAsOperator(this.apiPort, this.dataDir, readFileSync(this.configPath, "utf8"));
+    const settings = [readFileSync(this.configPath, "utf8"), ...this.launch].join("\n");
+    actAsOperator(this.apiPort, this.dataDir, settings);
   }
 
   /** Sends a signal and waits until the process is gone (except for STOP, CONT and HUP). */

@@ -23,7 +23,7 @@ export function operatorToken(dataDir: string): string {
  */
 export function actAsOperator(port: number, dataDir: string, settings = ""): void {
   tokens.delete(String(port));
-  if (/auth-enabled|anonymous-access/.test(settings)) return;
+  if (/auth[-_]enabled|anonymous[-_]access/i.test(settings)) return;
   // Comparisons also start 2.0.0, which has no token.
   if (!existsSync(join(dataDir, OPERATOR_FILE))) return;
   tokens.set(String(port), operatorToken(dataDir));
