@@ -182,7 +182,7 @@ export function readVars(
   return parsed.value as Vars;
 }
 
-const HEADERS = ["Level", "Time", "Event", "Message"] as const;
+const HEADERS = ["Severity", "Time", "Alert", "Message"] as const;
 
 const toSeconds = (time: string): string => time.replace(/\.\d+/, "");
 
