@@ -83,7 +83,7 @@ export async function openReplays(deps: ReplayServicesDeps, closers: Closers) {
   const log = deps.log.with({ service: "replay" });
   const shared = { store, language, clock, random, log, tasks };
   const { queries } = services;
-  const { queries: rawQueries } = deps.engine.outside;
+  const { queries: rawQueries, influxSchemas } = deps.engine.outside;
   const recordings = new RecordingService({ ...shared, points: engine, queries, rawQueries }, dir);
   const replays = new ReplayService({
     ...shared,
@@ -110,7 +110,14 @@ export async function openReplays(deps: ReplayServicesDeps, closers: Closers) {
     },
   });
   const runInChildProcess = backtestProcess(clock);
-  const sources = { queries, rawQueries, runInChildProcess, cached: deps.engine.cached };
+  const integerFields = influxSchemas.integerFields.bind(influxSchemas);
+  const sources = {
+    queries,
+    rawQueries,
+    integerFields,
+    runInChildProcess,
+    cached: deps.engine.cached,
+  };
   const backtests = new BacktestService({ recordings, language, clock, random, ...sources });
   await recordings.open();
   await replays.open();

@@ -12,6 +12,7 @@ import {
 } from "#engine/status/filters.ts";
 import type { Clock } from "#lib/clock.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
+import type { Dbrp } from "#model/dbrp.ts";
 import {
   PROM_CHECK_PAUSE_MS,
   SCHEMA_LISTS_MAX,
@@ -23,6 +24,8 @@ export interface InfluxQuery {
   readonly text: string;
   readonly cluster: string;
 }
+
+const FIELD_TYPES_AGE_MS = 60_000;
 
 type Client = Pick<InfluxClient, "majorVersion" | "queryStream">;
 type Names = readonly string[];
@@ -84,12 +87,24 @@ export class InfluxSchemas {
     return excludedValues(tests, (one) => values.get(one));
   }
 
+  /** Asks the default InfluxDB. Resolves to no names if it does not list them. */
+  async integerFields({ db, rp }: Dbrp, name: string): Promise<Names> {
+    const source: Measurement = { kind: "measurement", db, rp, name, regex: undefined };
+    const statement = `SHOW FIELD KEYS FROM ${quoteIdent(name)}`;
+    const list = (column: string): Promise<Names> =>
+      this.#list("", source, { statement, column, maxAgeMs: FIELD_TYPES_AGE_MS }).catch(() => []);
+    const [keys, types] = await Promise.all([list("fieldKey"), list("fieldType")]);
+    // A field can have another type in another shard.
+    const floats = keys.filter((_, i) => types[i] === "float");
+    return keys.filter((key, i) => types[i] === "integer" && !floats.includes(key));
+  }
+
   #list(
     cluster: string,
     source: Measurement,
     { statement, column, maxAgeMs }: { statement: string; column: string; maxAgeMs: number },
   ): Promise<Names> {
-    const key = JSON.stringify([cluster, source.db, source.rp, statement]);
+    const key = JSON.stringify([cluster, source.db, source.rp, statement, column]);
     const atMs = this.#clock.monoMs();
     const cached = this.#lists.get(key);
     if (cached !== undefined && atMs - cached.atMs < maxAgeMs) return cached.names;

@@ -31,6 +31,7 @@ import type { RecordingService } from "../recordings/recording-service.ts";
 import { recordExtremes } from "./history-extremes.ts";
 import { HistoryCache, type HistoryFile } from "./history-files.ts";
 import { type HistoryRequest, recordHistory } from "./history-stream.ts";
+import type { IntegerFields } from "./integer-fields.ts";
 import {
   BACKTEST_MS_MAX,
   BACKTESTS_RUNNING_MAX,
@@ -71,6 +72,7 @@ export interface BacktestDeps {
   readonly language: Pick<Language, "evaluate" | "parseVars">;
   readonly queries: BatchSource;
   readonly rawQueries: RawQueries;
+  readonly integerFields?: IntegerFields;
   readonly cached?: CacheSource | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -311,7 +313,7 @@ export class BacktestService {
     series: readonly Tags[],
     past: Omit<HistoryRequest, "queries">,
   ): Promise<void> {
-    const { queries, rawQueries, clock } = this.#deps;
+    const { queries, rawQueries, integerFields, clock } = this.#deps;
     if (type === "batch") {
       const narrow = series.length === 0 ? nodes : await withNarrowQueries(nodes, series);
       await recordBatches(narrow, { ...past, queries, now: clock.now() });
@@ -319,7 +321,7 @@ export class BacktestService {
     }
     const record = isQuick ? recordExtremes : recordHistory;
     const condition = seriesCondition(nodes, series);
-    const points = await record(nodes, { ...past, condition, queries: rawQueries });
+    const points = await record(nodes, { ...past, condition, integerFields, queries: rawQueries });
     if (points === 0) throw failed("InfluxDB has no points of these measurements in this time");
   }
 }

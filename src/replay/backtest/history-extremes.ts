@@ -13,12 +13,13 @@ import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 import { referencesOf } from "#tick/syntax/inspect.ts";
 import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
 import { type HistoryRequest, rangeOf, sourcesOf } from "./history-stream.ts";
+import { withIntegers } from "./integer-fields.ts";
 import { EXTREMES_STEPS, STRETCH_POINTS_MAX } from "./limits.ts";
 
 /** Resolves to the number of points. Rejects if the query fails, for example on string fields. */
 export async function recordExtremes(
   nodes: readonly NodeDefinition[],
-  { queries, dbrps, start, stop, path, signal }: HistoryRequest,
+  { queries, integerFields, dbrps, start, stop, path, signal }: HistoryRequest,
 ): Promise<number> {
   const names = fieldsNamed(nodes);
   if (names.length === 0) throw new Error("the script names no field");
@@ -37,6 +38,7 @@ export async function recordExtremes(
         if (points.length + 2 * series.size > STRETCH_POINTS_MAX) {
           throw new Error("there are too many series for a quick backtest");
         }
+        const typed = withIntegers((await integerFields?.({ db, rp }, series.name)) ?? []);
         const cursor = series.points(makeSeries(db, rp, series.name, series.tags));
         let last = Number.NEGATIVE_INFINITY;
         for (let point = cursor.next(); point !== undefined; point = cursor.next()) {
@@ -48,7 +50,7 @@ export async function recordExtremes(
           const order = isHigh ? [high, low] : [low, high];
           for (const [half, { shape, values }] of order.entries()) {
             const timeMs = point.timeMs + half * Math.floor(stepMs / 2);
-            points.push(new Point(point.series, shape, values, timeMs, point.timeNs));
+            points.push(typed(new Point(point.series, shape, values, timeMs, point.timeNs)));
           }
           last = (isHigh ? low : high).first;
         }

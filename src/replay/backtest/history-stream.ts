@@ -15,10 +15,12 @@ import type { Point } from "#model/point.ts";
 import { makeSeries } from "#model/series.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { StreamRecordingWriter } from "../recordings/recording-writer.ts";
+import { type IntegerFields, withIntegers } from "./integer-fields.ts";
 import { BACKTEST_POINTS_MAX, PAST_STRETCHES, STRETCH_POINTS_MAX } from "./limits.ts";
 
 export interface HistoryRequest {
   readonly queries: RawQueries;
+  readonly integerFields?: IntegerFields | undefined;
   readonly dbrps: readonly Dbrp[];
   /** Inclusive. */
   readonly start: Time;
@@ -35,7 +37,7 @@ export interface HistoryRequest {
 /** Resolves to the number of points. Rejects with the reason of a failure. */
 export async function recordHistory(
   nodes: readonly NodeDefinition[],
-  { queries, dbrps, start, stop, condition, path, signal, progress }: HistoryRequest,
+  { queries, integerFields, dbrps, start, stop, condition, path, signal, progress }: HistoryRequest,
 ): Promise<number> {
   const sources = sourcesOf(nodes, dbrps);
   const writer = new StreamRecordingWriter(path);
@@ -57,9 +59,10 @@ export async function recordHistory(
                 `more than ${BACKTEST_POINTS_MAX} points: choose a shorter time range`,
               );
             }
+            const typed = withIntegers((await integerFields?.({ db, rp }, series.name)) ?? []);
             const cursor = series.points(makeSeries(db, rp, series.name, series.tags));
             for (let point = cursor.next(); point !== undefined; point = cursor.next()) {
-              points.push(point);
+              points.push(typed(point));
             }
           },
           signal,
