@@ -17,6 +17,9 @@ export interface ApiOptions {
   readonly url: string;
   readonly token: string;
   readonly headers: Readonly<Record<string, string>>;
+  readonly timeoutMs?: number;
+  /** What the user calls the setting of the URL. */
+  readonly urlName?: string;
   /** Pauses before a request is repeated. */
   pause(ms: number, reason: string): Promise<void>;
 }
@@ -27,11 +30,11 @@ export type Responses = Record<string, unknown>;
 const ERROR_BYTES_MAX = 2_000;
 const ERROR_LENGTH_MAX = 200;
 
-const HINTS: Readonly<Record<number, string>> = {
-  401: "check the token, and the region in -api-url",
+const hintsOf = (urlName: string): Readonly<Record<number, string>> => ({
+  401: `check the token, and the region in ${urlName}`,
   403: "check the token, which must be allowed to read the whole account",
-  404: "check -api-url",
-};
+  404: `check ${urlName}`,
+});
 
 /** Adds each response to `responses`. */
 export function liveApi(options: ApiOptions, responses: Responses): Source["get"] {
@@ -77,17 +80,21 @@ interface Attempt {
   readonly response?: Response;
 }
 
-async function getOnce({ headers, token, url }: ApiOptions, path: string): Promise<Attempt> {
+async function getOnce(options: ApiOptions, path: string): Promise<Attempt> {
+  const { headers, timeoutMs, token, url, urlName = "-api-url" } = options;
   try {
-    const signal = AbortSignal.timeout(IMPORT_REQUEST_TIMEOUT_MS);
+    const signal = AbortSignal.timeout(timeoutMs ?? IMPORT_REQUEST_TIMEOUT_MS);
     const response = await httpRequest(url + path, { headers, redirect: "manual", signal });
     if (!response.ok) {
       const text = (await truncatedText(response, ERROR_BYTES_MAX)).replaceAll(token, "TOKEN");
-      const parts = [`status ${response.status}${explanationOf(text)}`, HINTS[response.status]];
+      const parts = [
+        `status ${response.status}${explanationOf(text)}`,
+        hintsOf(urlName)[response.status],
+      ];
       return { response, problem: parts.filter(Boolean).join("; ") };
     }
     const body = parsed(await boundedText(response, IMPORT_RESPONSE_BYTES_MAX));
-    return body ? { body } : { response, problem: "the response is not JSON; check -api-url" };
+    return body ? { body } : { response, problem: `the response is not JSON; check ${urlName}` };
   } catch (error) {
     return { problem: errorMessage(error) };
   }

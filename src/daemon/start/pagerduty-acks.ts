@@ -41,6 +41,9 @@ export function openPagerDutyAcks(
     return pagerDutyApi({
       url: section.text("api-url"),
       token: section.text("api-key"),
+      urlName: "api-url",
+      // A request that hangs must not use up the time in which an acknowledgement has to count.
+      timeoutMs: PAGERDUTY_POLL_MS,
       async pause(ms, reason) {
         status.problem = reason;
         await sleep(clock, ms, closed.signal);
