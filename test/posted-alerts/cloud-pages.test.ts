@@ -186,6 +186,16 @@ test.each([
   expect(pagesOf(["db1", "db1", "db2", "db1", "db2"].map(build))).toEqual([1, 0, 1, 0, 0]);
 });
 
+test("a subject that is cut within a measurement does not page again", () => {
+  const severe = (percent, environment = "live") => {
+    const message = `Environment health has transitioned from Ok to Severe. ${percent} % of the requests are failing.`;
+    const subject = `AWS Elastic Beanstalk Notification - ${message}`.slice(0, 97);
+    return notice(`Message: ${message}\n\nEnvironment: ${environment}`, `${subject}...`);
+  };
+  const bodies = [severe("100.0"), severe("93.1"), severe("5.2"), severe("93.1", "test")];
+  expect(pagesOf(bodies)).toEqual([1, 0, 0, 1]);
+});
+
 test("no host name, address or job ID is taken for a time or a measurement", () => {
   const names = [
     fc.ipV4(),

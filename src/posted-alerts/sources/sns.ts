@@ -7,6 +7,9 @@ import { fromCloudWatch } from "./cloudwatch.ts";
 import { identifiedBy, messageHash, withoutVolatile } from "./message-hash.ts";
 import { EVENT_QUIET_MS, firstLine, type Report, textAt, valueAt } from "./report.ts";
 
+/** SNS allows subjects of 100 characters, so senders cut them, also within a measurement. */
+const CUT_MEASUREMENT = / (?:#[ a-z]{0,4}|\d{1,3}(?:\.\d*)? ?)\.\.\.$/;
+
 export interface SnsMessage extends Delivery {
   readonly type: string;
   readonly id: string;
@@ -58,9 +61,10 @@ export function fromSns(delivery: SnsMessage): readonly Report[] {
   const alertname = named || `Message from ${topic || "SNS"}`;
   const message = named ? "" : messageHash(text);
   const resource = textAt(body, "resources.0") || textAt(body, "Source ID") || topic;
+  const stable = withoutVolatile(named).replace(CUT_MEASUREMENT, "");
   const plain: Report = {
     source: "sns",
-    key: `${topicArn}/${resource}/${withoutVolatile(named) || message}`,
+    key: `${topicArn}/${resource}/${stable || message}`,
     status: "firing",
     severity: "critical",
     labels: { alertname, resource, account, region, message },
