@@ -26,6 +26,13 @@ const FILTERS = [
   { text: `"v" < 100`, tag: "", passes: ({ v }) => v < 100 },
 ];
 const GROUPINGS = ["'host'", "'host', 'rack'", "'env', 'host'", "*"];
+const BETWEEN = [
+  "",
+  "",
+  "|default().field('other', 0)",
+  `|eval(lambda: "v" * 2.0).as('twice').keep()`,
+  "|stateCount(lambda: TRUE)",
+];
 const ENDING = ".stateChangesOnly().topic('x')";
 const BY_HOST = `.id('{{ index .Tags "host" }}')`;
 
@@ -118,7 +125,8 @@ describe.each(Object.keys(KINDS))("%s", (kind) => {
       const where = filter.text && `${toWhere}where(lambda: ${filter.text})`;
       const groupBy = `${toGroupBy}groupBy(${grouping})`;
       const selection = toWhere === "|" ? groupBy + where : where + groupBy;
-      const script = `stream|from().measurement('m')${selection}${KINDS[kind].alert}${id}${ENDING}`;
+      const between = kind === "deadman" ? pick(BETWEEN) : "";
+      const script = `stream|from().measurement('m')${selection}${between}${KINDS[kind].alert}${id}${ENDING}`;
       return { filter, grouping, script };
     };
     let rule = newRule();

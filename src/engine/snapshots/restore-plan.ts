@@ -108,11 +108,15 @@ export function planRestore(saved: TaskSnapshot, sources: SnapshotSources): Rest
   };
 }
 
-const SELECTING: ReadonlySet<string> = new Set(["from", "where", "groupby"]);
+/** The nodes below which a host that keeps sending still has points. */
+const PASSING: ReadonlySet<string> = new Set([
+  ...["from", "where", "groupby", "default", "eval", "window", "log", "http_out"],
+  ...["state_count", "state_duration"],
+]);
 
 /**
  * The counts of a `stats` node are the state of its parent. They move if an edit has put another
- * filter or grouping node there, because a `deadman` would otherwise forget its silent hosts.
+ * node there, because a `deadman` would otherwise forget its silent hosts.
  */
 function carriedCounts(
   names: readonly string[],
@@ -129,7 +133,7 @@ function carriedCounts(
     if (old?.keepsState !== false || kindOf(sources.names[stats] ?? "") !== "stats") return [];
     const [from, to] = [parentOf(layouts, old.index), parentOf(current, stats)];
     const above = [...names.slice(1, from + 1), ...sources.names.slice(1, to + 1)];
-    const selects = from > 0 && to > 0 && above.every((name) => SELECTING.has(kindOf(name)));
+    const selects = from > 0 && to > 0 && above.every((name) => PASSING.has(kindOf(name)));
     return selects && layouts[from]?.origin === current[to]?.origin ? { from, stats, to } : [];
   });
 }

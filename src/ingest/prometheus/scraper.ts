@@ -132,7 +132,7 @@ export class Scraper {
     const [err] = errors;
     const problem =
       err !== undefined
-        ? `cannot discover all of its targets, and keeps the known ones: ${err}`
+        ? `cannot discover all of its targets, and keeps those that it has found since the server started: ${err}`
         : count > SCRAPE_TARGETS_MAX
           ? `has more than ${SCRAPE_TARGETS_MAX} targets, and skips the others`
           : undefined;
