@@ -16,7 +16,7 @@ export const DISK_RESERVE_BYTES = 1024 ** 3;
 export const DISK_PERCENT_MAX = 25;
 
 /** The points that wait in memory for their block to fill. Beyond it, the oldest are written early. */
-export const CACHE_BUFFER_BYTES_MAX = 48 * 1024 * 1024;
+export const CACHE_BUFFER_BYTES_MAX = 32 * 1024 * 1024;
 
 /** A backtest of the cache takes more points than others, because a day has that many for disks. */
 export const CACHED_POINTS_MAX = 20_000_000;
