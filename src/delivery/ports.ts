@@ -42,6 +42,8 @@ export interface DeliveryAudit {
 export interface Reach {
   /** Empty if a receiver would get the alert now, or after its handler's delay. */
   obstacles(event: RaisedEvent): readonly Obstacle[];
+  /** If every receiver that would get the alert is failing, says why. */
+  failures(event: RaisedEvent): readonly string[];
   /** Who gets the alert through its topic. A receiver is identified by its `receiverHash`. */
   receivers(event: RaisedEvent): {
     readonly notified: readonly string[];

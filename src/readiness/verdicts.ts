@@ -8,9 +8,13 @@ import type { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import { LevelMatcher } from "#alertmanager/level-matcher.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
 import type { Reach } from "#delivery/ports.ts";
+import { NO_SUMMARY } from "#delivery/reports/reach.ts";
 import { DAY } from "#lib/duration.ts";
+import { DAY_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { missedRoute, pages } from "#routes/missed-route.ts";
+import { recurringSilenceOf } from "#silences/recurring-silence.ts";
+import { coverageOf, type Silence, silenceStatus } from "#silences/silence.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
@@ -38,6 +42,7 @@ export class Verdicts {
   readonly #inhibition: InhibitionIndex;
   readonly #names: readonly string[];
   readonly #readsTaskNames: boolean;
+  readonly #later: readonly LaterSilence[];
   /** Listing recipients forecasts their escalations, so alerts on the same path share the result. */
   readonly #outcomes = new Map<string, Outcome | undefined>();
 
@@ -54,6 +59,7 @@ export class Verdicts {
     this.#reach = deps.delivery.reach();
     this.#inhibition = inhibition;
     this.#names = names;
+    this.#later = laterSilences(deps);
     this.#readsTaskNames = handlers
       .topics()
       .flatMap((topic) => handlers.list(topic))
@@ -144,7 +150,7 @@ export class Verdicts {
       .matching(event)
       .flatMap((id) => silences.get(id) ?? [])
       .sort((a, b) => b.ends.ms - a.ends.ms);
-    if (last === undefined) return undefined;
+    if (last === undefined) return this.#laterMuting(event);
     return {
       wakes: "no",
       text: `are silenced until ${formatLocalTime("UTC", last.ends.ms)} UTC (${JSON.stringify(last.comment)})`,
@@ -153,6 +159,35 @@ export class Verdicts {
       isIntended: this.#reach.isMutedOnPurpose(event) || !this.#reach.isSummarized(event),
     };
   }
+
+  #laterMuting(event: RaisedEvent): Verdict | undefined {
+    const { silence } = this.#later.find(({ covers }) => covers(event)) ?? {};
+    if (silence === undefined) return undefined;
+    const { comment, ends, id, starts } = silence;
+    const [from, to] = [starts, ends].map(({ ms }) => formatLocalTime("UTC", ms));
+    const isRecurring = recurringSilenceOf(id) !== undefined;
+    return {
+      wakes: "no",
+      text: `will be silenced from ${from} to ${to} UTC (${JSON.stringify(comment)})`,
+      advice: `if that is not intended, remove the ${isRecurring ? "maintenance window" : "silence"}`,
+      place: { page: "silences" },
+      isIntended: isRecurring || NO_SUMMARY.test(comment),
+    };
+  }
+}
+
+interface LaterSilence {
+  readonly silence: Silence;
+  covers(event: RaisedEvent): boolean;
+}
+
+/** The silences that have yet to start, except for short ones that happen once. */
+function laterSilences({ clock, silences }: ReadinessDeps): readonly LaterSilence[] {
+  return silences
+    .list()
+    .filter((one) => silenceStatus(one, clock.now()) === "pending")
+    .filter(({ ends, id, starts }) => recurringSilenceOf(id) || ends.ms - starts.ms >= DAY_MS)
+    .map((silence) => ({ silence, covers: coverageOf(silence) }));
 }
 
 /** Two scripts can call the same service with different addresses. */

@@ -7,6 +7,8 @@ import { LevelMatcher, levelNameOf } from "#alertmanager/level-matcher.ts";
 import { type LabelMatcher, labelValue } from "#alertmanager/matchers.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
 import { wakesOf } from "#domain/waking.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
+import { operatorOf } from "#matchers/syntax.ts";
 
 export interface MissedRoute {
   readonly receiver: string;
@@ -19,7 +21,7 @@ export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedR
   const taken = matchRoutes(config.route, labels);
   if (taken.some((route) => pages(config, route))) return undefined;
   const [closest] = withFailedMatchers(config.route, labels, [])
-    .filter(({ route }) => pages(config, route))
+    .filter(({ failed, route }) => pages(config, route) && !isForOtherAlert(failed, labels))
     .sort((a, b) => distanceOf(a.failed) - distanceOf(b.failed));
   if (closest === undefined) return undefined;
   const { receiver } = closest.route;
@@ -35,6 +37,16 @@ export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedR
   const actual =
     value === "" ? `no label ${matcher.name}` : `${matcher.name}=${JSON.stringify(value)}`;
   return { receiver, reason: `its route needs ${matcher} and the alert has ${actual}` };
+}
+
+/** A route that names another alert explains nothing, unless the name is a misspelling. */
+function isForOtherAlert(failed: readonly LabelMatcher[], labels: Labels): boolean {
+  return failed.some(
+    ({ matcher, name }) =>
+      name === "alertname" &&
+      operatorOf(matcher) === "=" &&
+      nearestName(matcher.value, [labelValue(labels, name)]) === undefined,
+  );
 }
 
 /** A route that differs only in severity is closer than another team's or another service's. */

@@ -291,9 +291,7 @@ describe("alert", () => {
     const { service } = world.alerts;
     service.publish(event({ topic: "words", id: "a" }), "cluster");
     await quiet();
-    expect(await run("alert", "snooze", "words", "a", "-for", "4h")).toBe(
-      "a: acknowledged by ann\n0",
-    );
+    expect(await run("alert", "snooze", "words", "a", "-for", "4h")).toBe("a: snoozed by ann\n0");
     expect(service.acks.of("words", "a")?.isSnooze).toBeTrue();
     expect(await run("alert", "reassign", "words", "a", "nobody")).toBe(
       await run("alert", "hand", "words", "a", "nobody"),

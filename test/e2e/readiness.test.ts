@@ -241,11 +241,11 @@ test("a rota without cover, a time interval and a long silence are findings", as
     {matchers: [alertname = averaged], receiver: pager, mute_time_intervals: [night]},`,
     "time_intervals: [{name: night, time_intervals: [{times: [{start_time: '01:00', end_time: '01:01'}]}]}]",
   );
-  const silence = (value, days) =>
+  const silence = (value, days, inDays = 0) =>
     api("POST", "/api/v2/silences", {
       matchers: [{ name: "alertname", value, isRegex: false }],
-      startsAt: new Date(),
-      endsAt: new Date(Date.now() + days * 86_400_000),
+      startsAt: new Date(Date.now() + inDays * 86_400_000),
+      endsAt: new Date(Date.now() + (inDays + days) * 86_400_000),
       createdBy: "eva",
       comment: "noisy",
     });
@@ -264,6 +264,19 @@ test("a rota without cover, a time interval and a long silence are findings", as
   expect(linesOf(information)).toContainEqual(
     expect.stringMatching(/^only-web: .* are silenced until/),
   );
+
+  for (const { id } of await api("GET", "/api/v2/silences"))
+    await api("DELETE", `/api/v2/silence/${id}`);
+  await silence("tag-deleted", 30, 1);
+  await silence("only-web", 0.1, 1);
+  const later = await readiness();
+  expect(
+    linesOf([...later.findings, ...later.information]).filter((one) => /silenced/.test(one)),
+  ).toEqual([
+    expect.stringMatching(
+      /^tag-deleted: critical alerts will be silenced from .* UTC \("noisy"\)$/,
+    ),
+  ]);
 });
 
 test("defined sources and the senders of posted alerts are checked like rules", async () => {

@@ -241,6 +241,17 @@ describe("health alerts", () => {
     expect([losses(site), unreachable(site)]).toEqual([[], 0]);
   });
 
+  test("are reported while their only receiver fails", () => {
+    const site = start();
+    site.rejecting.add("ops");
+    raise(site, "task:a");
+    expect(losses(site)).toEqual([expect.stringMatching(/^health alerts reach nobody: .* fails/)]);
+    site.rejecting.clear();
+    raise(site, "task:b");
+    site.sim.run(60_000);
+    expect(losses(site)).toEqual([]);
+  });
+
   test("fail the heartbeat under a wide silence, unless they were sent or are silenced by ID", () => {
     const site = start();
     raise(site, "task:sent");

@@ -318,6 +318,19 @@ test("those who were paged are told once who has acknowledged, and so is the tra
   );
 });
 
+test("those who were paged are told of a snooze as a snooze", async () => {
+  using t = await team({ anna: [push("anna")], ben: [push("ben")] }, { next: "1m" });
+  await t.raise();
+  await t.pass(MINUTE + 10);
+  t.heard();
+  await t.ack("ben", { duration: "1h" });
+  await t.pass(3);
+  expect(t.sent()[0].body).toMatchObject({
+    title: "Snoozed: cpu_alert on h1",
+    message: expect.stringContaining("Snoozed by ben."),
+  });
+});
+
 describe("reassignment by name", () => {
   const ways = {
     anna: [push("anna")],

@@ -31,6 +31,7 @@ export interface MessageAlert {
   /** Such as `Anna`, or `Anna, then Chris` after a handover. Empty if nobody has acknowledged. */
   readonly acknowledgedBy: string;
   readonly acknowledgedMs?: number;
+  readonly isSnoozed?: boolean;
   /** A sentence about why the alert is sent, or an empty string. */
   readonly remark: string;
   /** The remark is about a reassignment to the reader. */
@@ -95,7 +96,7 @@ export function describe(subject: MessageSubject): Message {
   const [worst] = named;
   if (worst === undefined) throw new Error("a message needs an alert");
   const level = isAck ? INFO : worst.event.level;
-  const word = isAck ? "acknowledged" : level === OK ? "resolved" : worst.severity;
+  const word = isAck ? responseWord(news) : level === OK ? "resolved" : worst.severity;
   const shared = sharedLabels(all);
   const [first = worst] = news;
   const isAboutOneRule = news.every(({ rule }) => rule === first.rule);
@@ -115,6 +116,10 @@ export function describe(subject: MessageSubject): Message {
     description: isDescribed ? truncate(descriptionAmong(first, all.length).trim(), TEXT_MAX) : "",
     labels: capped([...shared].map((pair) => line(pair.join("=")))),
   };
+}
+
+function responseWord(alerts: readonly MessageAlert[]): string {
+  return alerts.every(({ isSnoozed }) => isSnoozed) ? "snoozed" : "acknowledged";
 }
 
 function changeOf({ event, isEscalated, previousLevel }: MessageAlert): Change {
@@ -222,7 +227,7 @@ function statusOf(all: readonly Viewed[], named: readonly Viewed[], at: MessageS
     counts.length === 1 && before.size > 0 && `was ${[...before].join(" or ").toLowerCase()}`,
     timeOf(named, at),
     ended > 0 && ended < named.length && `${ended} already resolved`,
-    people.length > 0 && `${share}acknowledged by ${people.join(" and ")}`,
+    people.length > 0 && `${share}${responseWord(acknowledged)} by ${people.join(" and ")}`,
     ...new Set(named.map(({ remark }) => remark)),
   ]
     .flatMap((sentence) => (sentence ? `${capitalized(sentence)}.` : []))

@@ -32,6 +32,7 @@ export const NOTE_ARGS = { ...SELECTOR_ARGS, note: positional("TEXT"), user: USE
 export async function acknowledgeAlerts(
   args: Parsed<typeof ACK_ARGS>,
   context: CommandContext,
+  done = "acknowledged",
 ): Promise<void> {
   if (args.for && args.until) throw new UsageError("-for and -until cannot be used together.");
   const until = args.until && readFutureTime(args.until, context.environment);
@@ -42,12 +43,12 @@ export async function acknowledgeAlerts(
   };
   const alerts = await selectFiring(args.rest, context);
   await postAck(alerts, body, context, (user, end) => {
-    if (!until) return `acknowledged by ${user}`;
+    if (!until) return `${done} by ${user}`;
     if (!end)
       throw new Error(
         "this server is too old for -until, so the acknowledgement has no end; use -for",
       );
-    return `acknowledged by ${user} until ${formatLocalTime(end, context.environment.timeZone)}`;
+    return `${done} by ${user} until ${formatLocalTime(end, context.environment.timeZone)}`;
   });
 }
 
@@ -57,7 +58,7 @@ export function snoozeAlerts(
 ): Promise<void> {
   if (!args.for && !args.until)
     throw new UsageError("Must provide -for or -until, such as -for 4h or -until 08:00.");
-  return acknowledgeAlerts(args, context);
+  return acknowledgeAlerts(args, context, "snoozed");
 }
 
 export async function unacknowledgeAlerts(

@@ -21,7 +21,7 @@ import { type Path, pathsOf, scriptHandlers } from "./recipients.ts";
 const NO_HANDLER: Obstacle = { cause: "no-handler", text: "no route or handler takes the topic" };
 
 /** A silence with this in its comment keeps its alerts out of the daily summary. */
-const NO_SUMMARY = /\[no-summary\]/i;
+export const NO_SUMMARY = /\[no-summary\]/i;
 
 /** An inhibiting alert can itself be inhibited. */
 const INHIBITOR_DEPTH_MAX = 5;
@@ -30,6 +30,14 @@ export function reachOf(context: FullContext): Reach {
   const byTask = scriptHandlers(context);
   const reach: Reach = {
     obstacles: (event) => obstaclesOf(context, event, pathsOf(context, event, byTask)),
+    failures(event) {
+      const texts = pathsOf(context, event, byTask)
+        .filter((path) => path.handler.passesTo.length === 0 && !obstacleOn(context, path))
+        .map(({ handler: { obstacle }, recipient }) =>
+          obstacle === "" ? "" : `the handler ${recipient.handler} fails (${obstacle})`,
+        );
+      return texts.includes("") ? [] : texts;
+    },
     receivers(event) {
       const isUntaken = (): boolean => !hasHandlers(context.registry, event.topic);
       const paths = pathsOf(context, markUntaken(event, undefined, isUntaken), new Map());
@@ -182,10 +190,11 @@ function isSummarized({ clock, routing, silences }: FullContext, event: RaisedEv
 
 /** Returns one sentence for each reason why health alerts would reach nobody now. */
 export function healthAlertLosses(reach: Reach, now: Time): readonly string[] {
-  return describeHealthLosses(now, (event) =>
+  return describeHealthLosses(now, (event) => [
     // The doctor has a finding of its own for a health topic without handlers.
-    reach.obstacles(event).flatMap(({ cause, text }) => (cause === "no-handler" ? [] : text)),
-  );
+    ...reach.obstacles(event).flatMap(({ cause, text }) => (cause === "no-handler" ? [] : text)),
+    ...reach.failures(event),
+  ]);
 }
 
 export function describeHealthLosses(
@@ -198,4 +207,4 @@ export function describeHealthLosses(
 }
 
 export const HEALTH_LOSS_ADVICE =
-  "route kapacitor_topic = kapacitor to a receiver, and exclude that topic from wide silences";
+  "route kapacitor_topic = kapacitor to a working receiver, and exclude that topic from wide silences";

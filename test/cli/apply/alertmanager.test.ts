@@ -21,7 +21,7 @@ receivers:
 `;
 const HIDDEN =
   "advisory: alertmanager.yml:9: the route to pager can never match: the route on line 8 takes all its alerts; move it up, or set continue: true there\n" +
-  "advisory: WARNING health alerts reach nobody: the receiver chat notifies nobody; route kapacitor_topic = kapacitor to a receiver, and exclude that topic from wide silences\n";
+  "advisory: WARNING health alerts reach nobody: the receiver chat notifies nobody; route kapacitor_topic = kapacitor to a working receiver, and exclude that topic from wide silences\n";
 const FILES = {
   "alertmanager.yml": FILE,
   "templates/title.tmpl": '{{ define "title" }}old{{ end }}\n',

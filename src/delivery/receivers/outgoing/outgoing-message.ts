@@ -164,6 +164,7 @@ function responseTo(
   return {
     acknowledgedBy: [...new Set([response.firstBy ?? who, who])].map(nameOf).join(", then "),
     acknowledgedMs: response.at.ms,
+    isSnoozed: ack.isSnooze === true,
   };
 }
 
