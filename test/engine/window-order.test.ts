@@ -91,6 +91,28 @@ describe.each([
     expect(highest(server)).toBe(13);
   });
 
+  test("a single very old point hides no late events", async () => {
+    const server = new Server(script);
+    await report(server, 6);
+    await write(server, [nowS(server) - 7_200]);
+    await write(server, range(nowS(server) - 49, 9, 1));
+    await report(server, 6);
+    expect(highest(server)).toBe(12);
+  });
+
+  test.each([[[70, 70]], [[70, 130]]])(
+    "late events count in a series whose points are %p s apart",
+    async (steps) => {
+      const server = new Server(script);
+      for (let i = 0; i < 12; i++) {
+        await write(server, [nowS(server)]);
+        if (i === 5) await write(server, range(nowS(server) - 45, 10, 1));
+        await server.write("", steps[i % 2]);
+      }
+      expect(highest(server)).toBeGreaterThanOrEqual(10);
+    },
+  );
+
   test("a backfill does not count when it gets close to the present", async () => {
     const server = new Server(script);
     await report(server, 3);

@@ -34,6 +34,8 @@ export interface OrderedWindow {
   emitApart?(group: Group, points: readonly Point[], untilMs: number): boolean;
 }
 
+const BACKFILL_STEP_MS = 900_000;
+
 class Aside {
   points: Point[] = [];
   /** When the last point was set aside, in monotonic ms. */
@@ -43,10 +45,26 @@ class Aside {
   gapToMs = 0;
   /** When that gap was recorded, in monotonic ms. */
   gapSeenMs = Number.NEGATIVE_INFINITY;
-  /** When the last point of a backfill arrived, in monotonic ms. */
+  /** When the last point of a backfill arrived in monotonic ms, and its timestamp. */
   backfillMs = Number.NEGATIVE_INFINITY;
+  backfillTimeMs = 0;
   /** True if the window has got a point that it had passed since its last result. */
   hasLatePoint = false;
+
+  /** A series with few points skips results although nothing is missing. */
+  forgetUsualGap(intervalMs: number): void {
+    if (this.gapToMs - this.gapFromMs <= 2 * intervalMs) this.gapToMs = this.gapFromMs;
+  }
+
+  /** A backfill remains one when it gets close to the present, in steps that follow each other. */
+  takesAsBackfill({ timeMs }: Point, newestMs: number): boolean {
+    const isRunning = this.lastMs - this.backfillMs < OLD_POINT_HOLD_MS;
+    const isNext = isRunning && timeMs - this.backfillTimeMs < BACKFILL_STEP_MS;
+    if (newestMs - timeMs < OVERDUE_AGE_MAX_MS && !isNext) return false;
+    this.backfillMs = this.lastMs;
+    this.backfillTimeMs = timeMs;
+    return true;
+  }
 
   isInGap({ timeMs }: Point): boolean {
     return this.gapFromMs <= timeMs && timeMs < this.gapToMs;
@@ -103,7 +121,7 @@ export class WindowOrder {
     const { newestMs, oldSinceMs } = mark;
     const kind = mark.record(point.timeMs, this.#marks.now);
     if (kind === "old") {
-      this.#old(group, point, newestMs);
+      this.#old(group, point, newestMs, mark.intervalMs);
       return;
     }
     if (kind === "clock step") this.#stepBack(group, point, newestMs, marks);
@@ -126,8 +144,9 @@ export class WindowOrder {
   recordGap(group: Group, fromMs: number, toMs: number): void {
     const aside = this.#asideOf(group);
     const { monoMs } = this.#marks.now;
+    const isFilling = aside.points.some((one) => aside.isInGap(one));
     // Gaps that follow each other faster than time passes are those of one backlog.
-    if (monoMs - aside.gapSeenMs >= toMs - fromMs) aside.gapFromMs = fromMs;
+    if (!isFilling && monoMs - aside.gapSeenMs >= toMs - fromMs) aside.gapFromMs = fromMs;
     aside.gapToMs = toMs;
     aside.gapSeenMs = monoMs;
   }
@@ -141,7 +160,8 @@ export class WindowOrder {
     return this.#aside.get(group) ?? this.#aside.set(group, new Aside());
   }
 
-  #old(group: Group, point: Point, newestMs: number): void {
+  #old(group: Group, point: Point, newestMs: number, intervalMs: number): void {
+    this.#aside.get(group)?.forgetUsualGap(intervalMs);
     const isInGap = this.#aside.get(group)?.isInGap(point) === true;
     if (!this.#window.hasPassed(group, point)) {
       this.#window.add(group, point, isInGap);
@@ -149,10 +169,9 @@ export class WindowOrder {
     }
     const aside = this.#asideOf(group);
     this.#setAside(aside, point);
-    if (isInGap) return;
-    // A backfill remains one when it gets close to the present.
-    if (newestMs - point.timeMs >= OVERDUE_AGE_MAX_MS) aside.backfillMs = aside.lastMs;
-    if (aside.lastMs - aside.backfillMs < OLD_POINT_HOLD_MS) this.#logBackfill(group);
+    // The next result lacks the point, so it cannot show a recovery.
+    if (isInGap) aside.hasLatePoint = true;
+    else if (aside.takesAsBackfill(point, newestMs)) this.#logBackfill(group);
     else this.#addLate(group, aside, point);
   }
 
