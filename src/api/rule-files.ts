@@ -125,7 +125,7 @@ export const endpoints = {
           title: optional(RuleTitle),
           "has-past-data": optional(
             boolean(
-              "False if there is no database from which a backtest could read the rule's data.",
+              "False if there is no database or point cache from which a backtest could read the rule's data.",
             ),
           ),
           yaml: optional(string()),

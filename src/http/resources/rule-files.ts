@@ -2,6 +2,7 @@
 
 import type { ResponseBody } from "#api/endpoints.ts";
 import type { RuleTitle } from "#api/rule-files.ts";
+import { byteSize } from "#config/sections/shared.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { contextOf } from "#rules/prometheus/rule-settings.ts";
@@ -35,7 +36,9 @@ export const ruleFiles = [
     const { ruleTitleOf } = await import("#rules/rule-title.ts");
     const { ruleTextOf } = await import("#rules/prometheus/saved-rule-file.ts");
     const { clock, language, tasks } = services;
-    const hasInfluxdb = services.config.current().influxdb.some(({ enabled }) => enabled);
+    const { influxdb, replay } = services.config.current();
+    const hasPoints =
+      influxdb.some(({ enabled }) => enabled) || byteSize(replay["past-size"]) !== 0;
     const rules: ResponseBody<"GET /rule-conditions">["rules"][number][] = [];
     await new TimeSlice(clock).each(
       ids.flatMap((id) => tasks.get(id) ?? []),
@@ -57,7 +60,7 @@ export const ruleFiles = [
         rules.push({
           task: task.id,
           ...described,
-          "has-past-data": task.type === "batch" || hasInfluxdb,
+          "has-past-data": task.type === "batch" || hasPoints,
           ...(yaml && { yaml }),
         });
       },

@@ -58,8 +58,13 @@ export class CacheFeed implements RecordingFeed {
       "all-fields": coverage.hasAllFields,
       partial: isPartitioned,
       gaps: coverage.gaps
-        .filter(({ fromMs, toMs }) => toMs > this.start.ms && fromMs < this.#lastMs)
-        .map(({ fromMs, toMs }) => ({ start: at(fromMs), stop: at(toMs) })),
+        // Agents stamp their points a little before they send them.
+        .filter(({ fromMs, toMs }) => fromMs > this.start.ms || toMs > this.start.ms + RETURN_MS)
+        .filter(({ fromMs }) => fromMs < this.#lastMs)
+        .map(({ fromMs, toMs }) => ({
+          start: at(Math.max(fromMs, this.start.ms)),
+          stop: at(toMs),
+        })),
     };
   }
 }

@@ -30,8 +30,8 @@ export const measurementKey = ({ db, rp }: Dbrp, name: string): string =>
   JSON.stringify([db, rp, name]);
 
 /**
- * `range` begins after the evicted points. Points from before the first span were backfilled, and count
- * as complete. Returns a string that says what is lacking, if no span of the range has the fields.
+ * `range` begins after the evicted points. Points from before the first span were backfilled, so they count,
+ * but that time is a gap. Returns a string that says what is lacking, if no span of the range has the fields.
  */
 export function coverageOf(
   all: readonly Span[],
@@ -56,10 +56,12 @@ export function coverageOf(
     skipped: spans
       .filter((span) => !usable.includes(span) && span.fromMs < last.fromMs)
       .map(({ fromMs, toMs }) => ({ fromMs, toMs })),
-    gaps: usable
-      .slice(1)
-      .map(({ fromMs }, i) => ({ fromMs: (usable[i] as Span).toMs, toMs: fromMs }))
-      .filter(({ fromMs, toMs }) => fromMs < toMs),
+    gaps: [
+      { fromMs: range.fromMs, toMs: all[0]?.fromMs ?? 0 },
+      ...usable
+        .slice(1)
+        .map(({ fromMs }, i) => ({ fromMs: (usable[i] as Span).toMs, toMs: fromMs })),
+    ].filter(({ fromMs, toMs }) => fromMs < toMs),
   };
 }
 

@@ -233,6 +233,14 @@ describe.each([
   });
 });
 
+test("the time between an old point and the server's first start is a gap", async () => {
+  const server = new Server();
+  await server.write(`cpu,host=a used=1 ${server.nowS - 2 * HOUR_S}\n`);
+  await server.report(300);
+  const alert = await server.backtest(DEADMAN);
+  expect([eventsOf(alert), alert.data.cache.gaps.length]).toEqual([[], 1]);
+});
+
 test("hosts that all stop while the server runs are dead", async () => {
   const server = new Server();
   await server.report(300);
