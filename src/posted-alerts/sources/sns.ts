@@ -8,7 +8,7 @@ import { identifiedBy, messageHash, withoutVolatile } from "./message-hash.ts";
 import { EVENT_QUIET_MS, firstLine, type Report, textAt, valueAt } from "./report.ts";
 
 /** SNS allows subjects of 100 characters, so senders cut them, also within a measurement. */
-const CUT_MEASUREMENT = / (?:#[ a-z]{0,4}|\d{1,3}(?:\.\d*)? ?)\.\.\.$/;
+const CUT_MEASUREMENT = / (?:#[ a-z]{0,4}|\d{1,3}(?:\.\d*)? ?)\.{3,}$/;
 
 export interface SnsMessage extends Delivery {
   readonly type: string;
