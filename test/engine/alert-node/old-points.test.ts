@@ -573,3 +573,16 @@ test("in a replay, the last point sets the level", async () => {
   await sender.write(40, [NOW_S - 10]);
   expect(sender.levels).toBe("CRITICAL OK");
 });
+
+test("a sender that is behind gets no recovery from the points that fall into a pause", async () => {
+  const window = "|window().period(20s).every(20s).align()|sum('v').as('v')";
+  const sender = new Sender(alert(window, `.crit(lambda: "v" >= 8)`));
+  await sender.wait(20 - (sender.nowS % 20));
+  await sender.report(0, 5, { everyS: 2 });
+  await sender.wait(60);
+  for (let i = 0; i < 60; i++) {
+    await sender.write(0, [sender.nowS]);
+    await sender.report(3, 1, { everyS: 2, offsetS: -55 });
+  }
+  expect(sender.levels).toBe("CRITICAL");
+});

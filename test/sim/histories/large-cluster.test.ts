@@ -18,10 +18,13 @@ const atOnce = (_rank: number, random: number): number => random;
 describe("redundancy 3", () => {
   test("in a cluster of 64, an alert involves at most six members", () => {
     const cluster = new MeteredCluster(SIZE, 3);
+    // A receiver's first success changes its health record, which all members share.
+    cluster.write(atOnce);
+    cluster.sim.run(15_000);
     const { members, frames, commits } = cluster.costsOf(() => {
       for (let i = 0; i < ALERTS; i++) cluster.write(atOnce);
     });
-    expect(cluster.receivers.notifications).toHaveLength(ALERTS);
+    expect(cluster.receivers.notifications).toHaveLength(1 + ALERTS);
     expect(members.size).toBeLessThanOrEqual(6);
     // Nine copies, nine `settled` messages and two `done` messages, each with a response.
     expect(frames / ALERTS).toBeLessThanOrEqual(40);

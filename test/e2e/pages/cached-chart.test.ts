@@ -1,0 +1,33 @@
+/** The chart of an incident on a server without InfluxDB. */
+
+import { afterAll, expect, test } from "bun:test";
+import { browserMissing, openBrowser, openPage } from "#scripts/lab/browser.ts";
+import { cleanUp, define, openDirectory, openMember } from "../influxdb/influx-lab.ts";
+
+afterAll(cleanUp);
+
+const SCRIPT = `dbrp "db"."autogen"
+stream|from().measurement('disk').groupBy('host')
+  |alert().crit(lambda: "used" > 90).message('{{ index .Tags "host" }} is full').topic('disks')`;
+
+test.skipIf(browserMissing() !== undefined)(
+  "an incident's page draws the cached values",
+  async () => {
+    const directory = openDirectory();
+    const member = await openMember(directory, "127.0.0.1", undefined);
+    await member.start();
+    define(member, directory, "disk", SCRIPT);
+    const nowS = Math.floor(Date.now() / 1_000);
+    const body = `disk,host=db1 used=40 ${nowS - 2}\ndisk,host=db1 used=97 ${nowS - 1}`;
+    await fetch(`${member.url}/write?db=db&rp=autogen&precision=s`, { method: "POST", body });
+
+    await using browser = await openBrowser();
+    const { page } = await openPage(browser, member.url);
+    await page.goto(`${member.url}/#alerts?by=-`);
+    await page.getByRole("link", { name: "db1 is full" }).click();
+    await page.getByRole("button", { name: "Show values" }).click();
+    const lane = page.locator(".lane.values");
+    await lane.getByText("critical > 90").waitFor();
+    expect((await lane.locator("path").getAttribute("d"))?.match(/[ML]/g)?.join("")).toBe("MLL");
+  },
+);
