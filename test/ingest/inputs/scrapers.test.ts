@@ -177,9 +177,9 @@ discoverer-id = "${id}"`;
   t.start("t", `${recipe}.topic('x')`);
   const parts = { clock: t.clock, log: silentLog, engine: t.engine };
   const scrapers = await openScrapers(overrides, parts, closers);
-  const runUntil = (what, isDone) =>
+  const runUntil = (what, isDone, stepMs = 5_000) =>
     until(what, () => {
-      t.clock.advance(5_000);
+      t.clock.advance(stepMs);
       return isDone();
     });
   const counters = () => scrapers.statistics()[0].values;
@@ -221,6 +221,8 @@ test("a file that is empty only for a moment ends no alert", async () => {
   writeFileSync(path, "");
   await runUntil("the target is dropped", () => counters().targets === 0);
   writeFileSync(path, listed);
+  // The virtual clock must not outrun the reading of the real file.
+  await runUntil("the target is back", () => counters().targets === 1, 100);
   await scrapeMore();
   expect(messages()).toEqual([DOWN]);
 });
