@@ -112,7 +112,7 @@ beforeAll(async () => {
   const daemon = await startLone({
     directory: newDirectory(),
     http: "auth-enabled = true",
-    sections: `[auth]\nenabled = true\nbcrypt-cost = 4\n[alert]\nroute-topics = ["*"]\ntask-topics = false
+    sections: `[auth]\nenabled = true\nbcrypt-cost = 4\n[alert]\nroute-topics = ["*"]\ntask-topics = false\ncharts = false
 secret-dirs = ["${secrets}"]
 [ntfy]\nenabled = true\nurl = "${receiverUrl}"\ntopic = "all"\n[[slack]]\nenabled = true\nurl = "${receiverUrl}slack"
 [heartbeat]\nurl = "${receiverUrl}heartbeat"\ninterval = "1s"`,

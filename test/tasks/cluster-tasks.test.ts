@@ -6,6 +6,7 @@ import { LoadDirectory } from "#apply/load/load-directory.ts";
 import { put, StorageError } from "#storage/store.ts";
 import { DEFINITIONS_PAGE_LENGTH } from "#tasks/cluster/limits.ts";
 import { definitionsOfOthers } from "#tasks/cluster/local-definitions.ts";
+import { START_RETRY_MS } from "#tasks/limits.ts";
 import { parseTaskChange, templateChangeOf } from "#tasks/task-change.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { taskKind } from "#tasks/task-store.ts";
@@ -118,9 +119,11 @@ describe("a cluster task", () => {
     for (const row of rows(cluster)) expect(row).toMatchObject({ status: "enabled" });
     expect(cluster.at(2).tasks.get("a")?.error).toContain("not allowed");
     expect(cluster.at(2).logged("failed to start cluster task")).toBeDefined();
-    // It is not tried again and again.
-    await cluster.wait(RETURN_MS);
+    // It is tried again only after a pause, because its UDF or source may have returned.
+    await cluster.wait(START_RETRY_MS / 2);
     expect(cluster.at(2).engine.calls).toEqual(["start a"]);
+    await cluster.wait(START_RETRY_MS);
+    expect(cluster.at(2).engine.calls).toEqual(["start a", "start a"]);
   });
 
   test("that died stays with its error and is reported as not running", async () => {
