@@ -16,7 +16,7 @@ import { missedRoute, pages } from "#routes/missed-route.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";
 import { coverageOf, type Silence, silenceStatus } from "#silences/silence.ts";
 import type { PropertyCall } from "#tick/environment.ts";
-import type { Outcome } from "./outcome.ts";
+import type { Note, Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
 import type { Sample } from "./samples.ts";
 import type { Senders } from "./senders.ts";
@@ -91,7 +91,10 @@ export class Verdicts {
       const advice = "test your values with kapacitor route test";
       return { ...outcome, wakes: "unknown", text, advice, place: { page: "routes" } };
     }
-    if (outcome.wakes !== "no") return { advice: "send a test alert to find out", ...outcome };
+    if (outcome.wakes !== "no") {
+      const notes = [...(outcome.notes ?? []), this.#laterMuting(event) ?? []].flat();
+      return { advice: "send a test alert to find out", ...outcome, notes };
+    }
     const missed = config && labels && missedRoute(config, labels);
     return {
       advice: labels ? ROUTE_ADVICE : HANDLER_ADVICE,
@@ -150,7 +153,7 @@ export class Verdicts {
       .matching(event)
       .flatMap((id) => silences.get(id) ?? [])
       .sort((a, b) => b.ends.ms - a.ends.ms);
-    if (last === undefined) return this.#laterMuting(event);
+    if (last === undefined) return undefined;
     return {
       wakes: "no",
       text: `are silenced until ${formatLocalTime("UTC", last.ends.ms)} UTC (${JSON.stringify(last.comment)})`,
@@ -160,18 +163,18 @@ export class Verdicts {
     };
   }
 
-  #laterMuting(event: RaisedEvent): Verdict | undefined {
+  /** The alerts page until then, so the rule keeps its tick. */
+  #laterMuting(event: RaisedEvent): Note | undefined {
     const { silence } = this.#later.find(({ covers }) => covers(event)) ?? {};
     if (silence === undefined) return undefined;
     const { comment, ends, id, starts } = silence;
     const [from, to] = [starts, ends].map(({ ms }) => formatLocalTime("UTC", ms));
     const isRecurring = recurringSilenceOf(id) !== undefined;
     return {
-      wakes: "no",
-      text: `will be silenced from ${from} to ${to} UTC (${JSON.stringify(comment)})`,
+      text: `critical alerts will be silenced from ${from} to ${to} UTC (${JSON.stringify(comment)})`,
       advice: `if that is not intended, remove the ${isRecurring ? "maintenance window" : "silence"}`,
       place: { page: "silences" },
-      isIntended: isRecurring || NO_SUMMARY.test(comment),
+      isInformation: isRecurring || NO_SUMMARY.test(comment),
     };
   }
 }

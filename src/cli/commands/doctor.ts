@@ -63,12 +63,16 @@ async function runDoctor(
   if (problemCount > 0) throw new ProblemsFound();
 }
 
+const UNHEARD = /^[^:]*health alerts[^:]* reach nobody/;
+
 function summary(found: DoctorReport, problemCount: number, notes: number): string {
   const members = found.members;
   const answered = members.filter((member) => member.answered === true).length;
   const checks = found.checks.length;
   const seen = `${count(members.length, "member")}, ${answered} responded, ${count(checks, "check")}`;
-  const unheard = found.production?.find(({ check }) => check === "health-alerts")?.problem;
+  const unheard =
+    found.production?.find(({ check }) => check === "health-alerts")?.problem ??
+    found.notes?.map(({ problem }) => UNHEARD.exec(problem)?.[0]).find(Boolean);
   const verdict = problemCount === 0 ? (unheard ?? "no problems") : count(problemCount, "problem");
   const findings = found.readiness?.findings.length ?? 0;
   if (findings > 0) return `${seen}: ${count(findings, "finding")}`;
