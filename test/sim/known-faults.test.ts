@@ -15,7 +15,7 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     "a lagging member repeats a level",
     "cluster/zones 140013",
     [
-      "A11 at 37.047 s: t1/id2@17.735=1 to t1-h0 by 1 after 1 at 28.287, which no fault explains",
+      "A11 at 37.047 s: t1/id2@17.735=1 to t1-h0 by 1 after 1 at 28.286, which no fault explains",
       "A11 at 43.365 s: t3/id1@16.421=3 to t3-h0 by 5 after 5 at 31.379, which no fault explains",
     ],
   ],

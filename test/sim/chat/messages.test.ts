@@ -67,7 +67,7 @@ function mismatches(site: ChatSite, rule: string, levels: ReadonlyMap<string, Le
   for (const chat of [SLACK, TELEGRAM]) {
     const newest = live.findLast((one) => one.chat === chat);
     const isRight = newest && Bun.deepEquals([titleOf(newest), labelsOf(newest)], expected);
-    if (!isRight || (allAcked && !/cknowledged by/.test(newest.text)))
+    if (!isRight || (allAcked && !/(cknowledged|noozed) by/.test(newest.text)))
       problems.push(`${chat} should show ${expected}: ${JSON.stringify(newest)}`);
   }
   return problems;

@@ -116,7 +116,7 @@ function withContext(setup, messages) {
       ...one,
       covers: isPartial ? known[one.to] : one.pages,
       news: isList ? [] : one.pages,
-      isAck: /^Acknowledged\b/m.test(one.text),
+      isAck: /^(Acknowledged|Snoozed)\b/m.test(one.text),
       shown,
       shownBefore,
     };

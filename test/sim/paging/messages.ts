@@ -65,7 +65,10 @@ function readText(whole) {
   const text = whole.replace(/http\S+/g, "").replace(/Open critical incidents:.*/s, "");
   const [title, ...rest] = text.split("\n");
   const lines = rest.filter((line) => /is \d+|failed with/.test(line));
-  const statusOf = (line) => /^(Resolved|Acknowledged|New|Escalated|Changed)\b/.exec(line)?.[1];
+  const statusOf = (line) =>
+    /^(Resolved|Acknowledged|New|Escalated|Changed)\b/.exec(
+      line.replace(/^Snoozed/, "Acknowledged"),
+    )?.[1];
   const textOf = (...statuses) =>
     lines.filter((line) => statuses.includes(statusOf(line) ?? statusOf(title))).join();
   const named = (...statuses) => hostsIn(textOf(...statuses));

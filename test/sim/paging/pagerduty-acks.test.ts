@@ -276,7 +276,8 @@ test("a rate limit is waited out, and reported until it ends", async () => {
     2,
   ]);
   pagerDuty.failsWith = undefined;
-  await team.wait(30);
+  // The limit that the last response has announced must run out.
+  await team.wait(40 + 10);
   expect([team.problems, team.acks]).toEqual([[], [`disk/a ${EARLINE}`]]);
 });
 

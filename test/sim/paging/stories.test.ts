@@ -468,7 +468,9 @@ test.each([
     const story = parseStory(`after=${AFTER}: 0 crit, ${actions}`);
     const run = await play(story);
     expect(violationsOf(story, run)).toEqual([]);
-    const notices = run.messages.filter(({ at, text }) => at > 900 && /^Acknowledged/.test(text));
+    const notices = run.messages.filter(
+      ({ at, text }) => at > 900 && /^(Acknowledged|Snoozed)/.test(text),
+    );
     expect(
       notices
         .map(({ to }) => to)

@@ -65,7 +65,7 @@ export function* announceAcknowledgement(history, { deadline }) {
         const at = deadline(to, from);
         const isTold = history
           .messagesTo(to, from, at)
-          .some(({ text }) => /acknowledged/i.test(text));
+          .some(({ text }) => /acknowledged|snoozed/i.test(text));
         if (at < until && !isTold)
           yield { to, hosts: [host], from, at, problem: "lacks the acknowledgement of" };
       }
