@@ -55,7 +55,6 @@ test.skipIf(influxdMissing() !== undefined)(
         influx: "disable-subscriptions = true",
       }),
     ];
-    await Promise.all(members.map((member) => member.start()));
     const fromMs = Date.now() - 310_000;
     const lines = generatedLines(fromMs);
     await influx.write("db", lines);

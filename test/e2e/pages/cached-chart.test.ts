@@ -15,7 +15,6 @@ test.skipIf(browserMissing() !== undefined)(
   async () => {
     const directory = openDirectory();
     const member = await openMember(directory, "127.0.0.1", undefined);
-    await member.start();
     define(member, directory, "disk", SCRIPT);
     const nowS = Math.floor(Date.now() / 1_000);
     const body = `disk,host=db1 used=40 ${nowS - 2}\ndisk,host=db1 used=97 ${nowS - 1}`;
