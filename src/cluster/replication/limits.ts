@@ -4,6 +4,8 @@ import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 
 /** Minimum tombstone retention. All members must use the same value, or their checksums differ. */
 export const TOMBSTONE_MS = 7 * DAY_MS;
+/** The number of older tombstones that each table keeps, so that a backup does not undo them. */
+export const DELETIONS_KEPT = 10_000;
 /** An edit this long after a deletion always wins. The margin of a day allows for clock skew. */
 export const RECREATED_AFTER_MS = TOMBSTONE_MS - DAY_MS;
 /**

@@ -3,9 +3,6 @@
 /** Maximum number of cluster tasks and templates, including recent tombstones. */
 export const CLUSTER_TASKS_MAX = 10_000;
 
-/** The number of old deletions of tasks and templates that a restored backup cannot undo. */
-export const TASK_DELETIONS_KEPT = 10_000;
-
 /** Maximum encoded length of one cluster task or template, in characters. */
 export const CLUSTER_TASK_LENGTH_MAX = 4 * 1024 * 1024;
 

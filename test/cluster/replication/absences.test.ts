@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { Type } from "@sinclair/typebox";
+import { DELETIONS_KEPT } from "#cluster/replication/limits.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import { secretRecords, sharedRecords } from "#cluster/replication/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -9,6 +10,7 @@ import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { DAY_MS } from "#lib/time-units.ts";
+import { remove } from "#storage/store.ts";
 import { taskDefinitions } from "#tasks/cluster/tables.ts";
 import { TaskReplication } from "#tasks/cluster/task-replication.ts";
 import { FakeNetwork, memberId, promises } from "#test/cluster/rpc/fake-network.ts";
@@ -35,6 +37,7 @@ function openSite(base) {
   return {
     member: base.rpc,
     parts,
+    records,
     async create(id) {
       await handlers.create({ topic: "t", id, kind: "log", match: "", options: null }, true);
       await (await tasks.save([{ key: `task/${id}`, value: { id } }], []))();
@@ -174,7 +177,7 @@ test("a member that returns after months applies the deletions that it missed, a
 });
 
 test.each(["start", "remove"])(
-  "tombstones are kept while a member is down, and only those of tasks once it is back or removed (%s)",
+  "tombstones are kept while a member is down, and also once it is back or removed (%s)",
   async (end) => {
     const cluster = await Cluster.of(1, 2, 3);
     await cluster.up.get(1).create("a");
@@ -184,7 +187,7 @@ test.each(["start", "remove"])(
     expect(cluster.rows(2)).toEqual([1, 1, 1, 1]);
     await cluster[end](3);
     await cluster.pass(90);
-    for (const n of cluster.members) expect(cluster.rows(n)).toEqual([0, 1, 0, 0]);
+    for (const n of cluster.members) expect(cluster.rows(n)).toEqual([1, 1, 1, 1]);
   },
 );
 
@@ -197,7 +200,7 @@ test("a deleted definition stays deleted, even if it came from a member that joi
   cluster.expectIds();
 });
 
-test("a backup that is months old does not bring back a deleted task", async () => {
+test("a backup that is a year old brings back no deleted handler, task or record", async () => {
   const cluster = await Cluster.of(1, 2);
   await cluster.up.get(1).create("a");
   cluster.stop(2);
@@ -207,11 +210,30 @@ test("a backup that is months old does not bring back a deleted task", async () 
   await cluster.up.get(1).delete("a");
   await cluster.pass(90);
   await cluster.start(1);
-  await cluster.pass(30);
+  await cluster.pass(275);
   cluster.stores.set(2, backup);
   await cluster.start(2);
   await cluster.pass(3);
-  for (const { ids } of cluster.up.values()) expect(ids()[1]).toEqual([]);
+  cluster.expectIds();
+});
+
+test("beyond the limit, the oldest tombstones are purged, also after a restart", async () => {
+  const cluster = await Cluster.of(1);
+  const [table] = cluster.up.get(1).records;
+  const many = Array.from({ length: DELETIONS_KEPT }, (_, i) => `new-${i}`);
+  for (const ids of [["old"], many]) {
+    for (let at = 0; at < ids.length; at += 500) {
+      await table.putAll(ids.slice(at, at + 500).map((id) => ({ id })));
+      await table.deleteAll(ids.slice(at, at + 500));
+    }
+    cluster.clock.advance(1_000);
+  }
+  cluster.stop(1);
+  await cluster.pass(9);
+  await cluster.start(1);
+  await cluster.pass(9);
+  const rows = cluster.stores.get(1).table(sharedRecords);
+  expect([rows.count(), rows.get("note/old")]).toEqual([DELETIONS_KEPT, undefined]);
 });
 
 test("a tombstone on an old disk does not delete a definition that was created again", async () => {
@@ -223,7 +245,12 @@ test("a tombstone on an old disk does not delete a definition that was created a
   await cluster.start(2);
   await cluster.pass(30);
   cluster.stop(2);
-  expect(cluster.rows(1)).toEqual([0, 1, 0, 0]);
+  cluster.stop(1);
+  // Member 1 has purged the tombstones, as 2.0.0 does after a week.
+  const store = cluster.stores.get(1);
+  const keysOf = (table) => [...store.table(table).entries()].map(([key]) => remove(table, key));
+  await store.commit(TABLES.flatMap(keysOf));
+  expect(cluster.rows(1)).toEqual([0, 0, 0, 0]);
   await cluster.start(1);
   await cluster.up.get(1).create("a");
   cluster.stores.set(2, disk);

@@ -72,7 +72,7 @@ export class DefinitionTable<V> {
     return this.#definitions.get(key);
   }
 
-  all(): IterableIterator<Definition<V>> {
+  all(): MapIterator<Definition<V>> {
     return this.#definitions.values();
   }
 
@@ -131,10 +131,11 @@ export class DefinitionTable<V> {
 
   /** Archives the tombstones that are old enough. Returns the last sequence number. */
   archive(nowMs: number): number {
-    for (const definition of this.#definitions.values()) {
-      const { key, value, at } = definition;
-      if (value !== null || nowMs - at <= TOMBSTONE_MS || this.#archived.has(key)) continue;
-      this.#archived.set(key, ++this.#archiveSequence);
+    const isDue = ({ key, value, at }: Definition<V>): boolean =>
+      value === null && nowMs - at > TOMBSTONE_MS && !this.#archived.has(key);
+    // The oldest are purged first, also after a start, which loads them in the order of their keys.
+    for (const definition of [...this.all().filter(isDue)].sort((a, b) => a.at - b.at)) {
+      this.#archived.set(definition.key, ++this.#archiveSequence);
       this.#digest ^= hashOf(definition);
     }
     return this.#archiveSequence;

@@ -39,8 +39,6 @@ export interface ReplicatedKind<V> {
   readonly logFields: (key: string) => Readonly<Record<string, string>>;
   /** Whether a member keeps these definitions after it is removed from its cluster. */
   readonly staysWhenRemoved: boolean;
-  /** How many tombstones stay although every member has them, so that a backup revives nothing. */
-  readonly keptTombstones?: number;
   /** Set for the table of secret records. */
   readonly isSecret?: true;
 }
