@@ -155,10 +155,10 @@ test.each([
 
 test.each([
   [
-    "a backfill of a host that is a day ahead",
+    "a late write of a host that is a day ahead",
     DAY,
     span(NOW_S + DAY - 60, NOW_S + DAY),
-    span(NOW_S + DAY - HOUR, NOW_S + DAY - HOUR + 600),
+    span(NOW_S + DAY - HOUR / 2, NOW_S + DAY - HOUR / 2 + 600),
   ],
   [
     "one late point of a host that is five minutes ahead",
@@ -172,6 +172,14 @@ test.each([
   for (const one of [...late, line("m", "a", 1, NOW_S + offset + 30)]) await server.write(one, 0);
   expect(ends(server, NOW_S + offset).slice(before)).toEqual([30]);
   expect(Number(/count=(\d+)/.exec(server.texts().at(-1))[1])).toBeGreaterThan(late.length);
+});
+
+test("a window skips the backfill of a host that is a day ahead, like that of any other host", async () => {
+  const nowS = NOW_S + DAY;
+  const server = await run(COUNTS, span(nowS - 60, nowS));
+  for (const one of [...span(nowS - HOUR, nowS - HOUR + 600), line("m", "a", 1, nowS + 30)])
+    await server.write(one, 0);
+  expect(server.texts().at(-1)).toContain("count=4 ");
 });
 
 test("a host that is always ahead stays in a window that it shares with other hosts", async () => {

@@ -26,12 +26,16 @@ export interface Now {
 export function classify(mark: Mark, ms: number, now: Now, holdMs?: number): PointClass {
   const stepMs = ms - mark.newestMs;
   if (stepMs >= 0 && stepMs <= CLOCK_TOLERANCE_MS) return "current";
-  const presentEndMs = now.wallMs + CLOCK_TOLERANCE_MS;
-  if (ms > presentEndMs) return "future";
-  // A mark gets into the future by small steps, or when the server's own clock is set back.
-  if (stepMs >= 0 || mark.newestMs > presentEndMs) return "current";
+  if (stepMs > 0) return ms > now.wallMs + CLOCK_TOLERANCE_MS ? "future" : "current";
+  if (isCorrection(mark.newestMs, ms, now.wallMs)) return "current";
   const waitedMs = mark.oldSinceMs === undefined ? 0 : now.monoMs - mark.oldSinceMs;
   return waitedMs < (holdMs ?? holdMsOf(mark, ms)) ? "old" : "clock step";
+}
+
+/** True if a clock that was in the future has come over halfway back to the server's time. */
+export function isCorrection(fromMs: number, ms: number, wallMs: number): boolean {
+  const leadMs = fromMs - wallMs;
+  return leadMs > CLOCK_TOLERANCE_MS && 2 * Math.abs(ms - wallMs) < leadMs;
 }
 
 /**
@@ -49,6 +53,7 @@ export class SeriesMark implements Mark {
   newestMs = Number.NEGATIVE_INFINITY;
   intervalMs = 0;
   oldSinceMs: number | undefined = undefined;
+  /** The last step of the mark, or NaN after a point from the future that has not moved it. */
   #stepMs = 0;
 
   /** Classifies the series' next point, and moves the mark. */
@@ -60,7 +65,12 @@ export class SeriesMark implements Mark {
     }
     this.oldSinceMs = undefined;
     const stepMs = ms - this.newestMs;
-    if (kind === "future" || stepMs === 0) return kind;
+    // One such point may be a stray one. Two in a row come from a clock that is ahead.
+    if (kind === "future" && Number.isFinite(stepMs) && !Number.isNaN(this.#stepMs)) {
+      this.#stepMs = Number.NaN;
+      return kind;
+    }
+    if (stepMs === 0) return kind;
     if (stepMs < JITTER * this.#stepMs && this.#stepMs < JITTER * stepMs) this.intervalMs = stepMs;
     this.#stepMs = stepMs;
     this.newestMs = ms;

@@ -159,6 +159,32 @@ test("a backfill resolves nothing although a timestamp from the future came befo
   expect(sender.levels).toBe("CRITICAL");
 });
 
+describe.each([
+  ["has always been", 3_600],
+  ["has become", 0],
+])("a host whose clock %s an hour ahead", (_, offsetS) => {
+  async function firing() {
+    const sender = new Sender();
+    await sender.report(97, 2, { offsetS });
+    await sender.report(97, 12, { offsetS: 3_600 });
+    return sender;
+  }
+
+  test("is not resolved by a backfill or a delayed write", async () => {
+    const sender = await firing();
+    await sender.backfill(40);
+    await sender.write(40, [sender.nowS + 3_575]);
+    await sender.report(97, 10, { offsetS: 3_600 });
+    expect(sender.levels).toBe("CRITICAL");
+  });
+
+  test.each([3_600, 0, -300])("recovers at once with a point that is %d s ahead", async (s) => {
+    const sender = await firing();
+    await sender.write(40, [sender.nowS + s]);
+    expect(sender.levels).toBe("CRITICAL OK");
+  });
+});
+
 test("a delayed copy of a write with several series of one group resolves nothing", async () => {
   const sender = new Sender();
   const write = (value, time) =>

@@ -620,3 +620,19 @@ test.each(repeats([0, 1]))(
     expect(received(play.runUntil(40))).toEqual(["CRITICAL 10", "OK 17"]);
   },
 );
+
+test.each([
+  ["several points", 10],
+  ["one point", 30],
+])(
+  "an alert resolves if its host's clock is ahead for %s, and is set back while a member is down",
+  (_, aheadFrom) => {
+    const offsetAt = (second) => (second > 30 ? -3_500 : second < aheadFrom ? 0 : 90);
+    const valueAt = (_host, second) => (second < 3 || second > 58 ? 0 : second < 30 ? 1 : 2);
+    const plan = planOf(THRESHOLD, {
+      sends: (host, second) => [{ time: second + offsetAt(second), value: valueAt(host, second) }],
+      faults: [fault("restart", 0, 27.8, 39.6)],
+    });
+    expect(received(new Play(plan).runUntil(110))).toEqual(["WARNING 3", "CRITICAL 120", "OK 120"]);
+  },
+);

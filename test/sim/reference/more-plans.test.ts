@@ -74,11 +74,16 @@ test("a member that was paused during an incident fires it again for an old poin
   );
 });
 
-test("a member whose clock is behind takes current points for future ones, but loses no level", () => {
-  const found = compare(ORDER_PLANS.overwrites(22, 2));
-  expect(found.map(({ isStuck, lost, untrue }) => ({ isStuck, lost, untrue }))).toEqual(
-    Array(2).fill({ isStuck: false, lost: 0, untrue: 2 }),
-  );
+test.each([
+  ["overwrites", 22],
+  ["clocks", 514011373],
+  ["clocks", 514011376],
+])("a member whose clock is behind still recognizes old points (%s, seed %i)", (name, seed) => {
+  expect(differences(ORDER_PLANS[name](seed, 2))).toEqual([]);
+});
+
+test("a late failure pages although another late one was stamped just before it", () => {
+  expect(violations(ORDER_PLANS.overwrites(514011371, 2))).toEqual([]);
 });
 
 test.each([

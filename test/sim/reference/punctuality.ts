@@ -10,7 +10,7 @@ import { Play } from "./play.ts";
 const WINDOW_SECONDS = 5;
 /** An old point lowers a level once no newer one has arrived for a minute. Writes have some jitter. */
 const HOLD_SECONDS = [60, 61];
-/** A timestamp that is further ahead than this makes no point old. */
+/** A single timestamp that is further ahead than this makes no point old. */
 const FUTURE_SECONDS = 60;
 
 const levelOf = (value: number): Level => [OK, WARNING, CRITICAL][value];
@@ -82,6 +82,9 @@ function dueChanges(plan: Plan, host: string, next: Rule, hold: number): string[
   const changes: string[] = [];
   let current: Level = OK;
   let [newest, oldSince, followsHeld] = [-Infinity, Infinity, false];
+  let wasAhead = false;
+  /** The time of the last point that has counted, and was not OK. */
+  let firing = -Infinity;
   let incident = { from: 0, to: -Infinity, peak: OK as Level };
   /** The level of an old point that would have fired the last incident again. */
   let repeated: Level | undefined;
@@ -96,17 +99,26 @@ function dueChanges(plan: Plan, host: string, next: Rule, hold: number): string[
         incident.to = Math.max(incident.to, time);
         current = level;
       };
-      const isOld = time < newest;
+      const lead = newest - (second + 0.5);
+      const isCorrected = lead > FUTURE_SECONDS && 2 * Math.abs(time - (second + 0.5)) < lead;
+      const isOld = time < newest && !isCorrected;
       oldSince = isOld ? Math.min(oldSince, second) : Infinity;
       let counts = !isOld || second - oldSince >= hold;
       const level = next(point, followsHeld && !(isOld && counts));
       if (current === OK && level && !counts) {
-        counts = time < incident.from || time >= incident.to || level > incident.peak;
+        // An incident covers as much time after its last firing point as before it.
+        const isCovered = time < incident.to && time - firing <= firing - incident.from;
+        counts = time < incident.from || !isCovered || level > incident.peak;
         if (!counts) repeated = level;
       } else if (isOld && counts && repeated && level === OK) change(repeated);
       if (current === OK && level && counts) newest = -Infinity;
       if (counts) [oldSince, repeated] = [Infinity, undefined];
-      if (counts && time <= second + FUTURE_SECONDS) newest = time;
+      if (counts && level) firing = time;
+      if (counts) {
+        const jumpsAhead = time > Math.max(second, newest) + FUTURE_SECONDS;
+        wasAhead = jumpsAhead && !wasAhead && newest > -Infinity;
+        if (!wasAhead) newest = time;
+      }
       if (level === undefined || (current === OK && !counts)) continue;
       followsHeld = !counts && level < current;
       if (!followsHeld) change(level);
