@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { classify } from "#engine/time/series-mark.ts";
+import { classify, placeInWindow } from "#engine/time/series-mark.ts";
 
 const NOW = { wallMs: 1_000_000, monoMs: 700_000 };
 
@@ -38,4 +38,26 @@ test.each([
     oldSinceMs: waited === undefined ? undefined : NOW.monoMs - 1_000 * waited,
   };
   expect(classify(mark, NOW.wallMs + 1_000 * second, NOW)).toBe(expected);
+});
+
+/** The series' newest timestamp is 0. `backfill` has the age and the timestamp of the last skipped point. */
+test.each([
+  ["that the window has not passed", -7_200, { isPassed: false }, "on arrival"],
+  ["that is less than an hour old", -3_599, {}, "on arrival"],
+  ["that is an hour old", -3_600, {}, "skipped"],
+  ["that continues a backfill", -3_000, { backfill: [59, -3_899] }, "skipped"],
+  ["that is far from a backfill", -3_000, { backfill: [59, -3_900] }, "on arrival"],
+  ["that comes a minute after a backfill", -3_000, { backfill: [60, -3_001] }, "on arrival"],
+  ["in a gap", -20, { gap: [-20, -10], isPassed: false }, "by time"],
+  ["in a gap that the window has passed", -7_200, { gap: [-9_000, -10] }, "own window"],
+])("a window places an old point %s", (_, second, facts, expected) => {
+  const { isPassed = true, gap = [0, 0], backfill = [Infinity, 0] } = facts;
+  const input = {
+    gapFromMs: 1_000 * gap[0],
+    gapToMs: 1_000 * gap[1],
+    backfillMs: NOW.monoMs - 1_000 * backfill[0],
+    backfillTimeMs: 1_000 * backfill[1],
+  };
+  const mark = { newestMs: 0, intervalMs: 0, oldSinceMs: undefined };
+  expect(placeInWindow(mark, 1_000 * second, isPassed, input, NOW)).toBe(expected);
 });

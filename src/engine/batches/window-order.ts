@@ -1,8 +1,5 @@
 /**
- * Decides what a window does with each class of point (time/series-mark.ts).
- *
- * A late point counts where it arrives, as in InfluxData Kapacitor, and a backfill does not count. A
- * point that fills a gap in the window's input takes its place by time, or gets a window of its own.
+ * Gives a window its points as `classify` and `placeInWindow` (time/series-mark.ts) decide.
  *
  * The points that the window has passed are also set aside. The series' next current point discards
  * them, and a clock step starts the window again from them.
@@ -18,6 +15,7 @@ import type { NodeContext } from "../node.ts";
 import { detached } from "../points/series-lines.ts";
 import { seriesIdOf } from "../replication/series-tallies.ts";
 import { savedList, savedNumber } from "../snapshots/snapshot.ts";
+import { isInGap, type Mark, placeInWindow, type WindowInput } from "../time/series-mark.ts";
 import { GroupMarks, type SeriesMarks } from "../time/series-marks.ts";
 
 export interface OrderedWindow {
@@ -34,42 +32,26 @@ export interface OrderedWindow {
   emitApart?(group: Group, points: readonly Point[], untilMs: number): boolean;
 }
 
-const BACKFILL_STEP_MS = 900_000;
-
-class Aside {
+class Aside implements WindowInput {
   points: Point[] = [];
   /** When the last point was set aside, in monotonic ms. */
   lastMs = 0;
-  /** The last period for which the window had no input. */
   gapFromMs = 0;
   gapToMs = 0;
   /** When that gap was recorded, in monotonic ms. */
   gapSeenMs = Number.NEGATIVE_INFINITY;
-  /** When the last point of a backfill arrived in monotonic ms, and its timestamp. */
   backfillMs = Number.NEGATIVE_INFINITY;
   backfillTimeMs = 0;
-  /** True if the window has got a point that it had passed since its last result. */
+  /** True if the window has got a point that it had passed. Its next result then shows no recovery. */
   hasLatePoint = false;
 
   /** A series with few points skips results although nothing is missing. */
   forgetUsualGap(intervalMs: number): void {
     if (this.gapToMs - this.gapFromMs <= 2 * intervalMs) this.gapToMs = this.gapFromMs;
   }
-
-  /** A backfill remains one when it gets close to the present, in steps that follow each other. */
-  takesAsBackfill({ timeMs }: Point, newestMs: number): boolean {
-    const isRunning = this.lastMs - this.backfillMs < OLD_POINT_HOLD_MS;
-    const isNext = isRunning && timeMs - this.backfillTimeMs < BACKFILL_STEP_MS;
-    if (newestMs - timeMs < OVERDUE_AGE_MAX_MS && !isNext) return false;
-    this.backfillMs = this.lastMs;
-    this.backfillTimeMs = timeMs;
-    return true;
-  }
-
-  isInGap({ timeMs }: Point): boolean {
-    return this.gapFromMs <= timeMs && timeMs < this.gapToMs;
-  }
 }
+
+const UNDISTURBED: WindowInput = new Aside();
 
 export class WindowOrder {
   readonly #window: OrderedWindow;
@@ -121,7 +103,7 @@ export class WindowOrder {
     const { newestMs, oldSinceMs } = mark;
     const kind = mark.record(point.timeMs, this.#marks.now);
     if (kind === "old") {
-      this.#old(group, point, newestMs, mark.intervalMs);
+      this.#old(group, point, mark);
       return;
     }
     if (kind === "clock step") this.#stepBack(group, point, newestMs, marks);
@@ -144,7 +126,7 @@ export class WindowOrder {
   recordGap(group: Group, fromMs: number, toMs: number): void {
     const aside = this.#asideOf(group);
     const { monoMs } = this.#marks.now;
-    const isFilling = aside.points.some((one) => aside.isInGap(one));
+    const isFilling = aside.points.some((one) => isInGap(aside, one.timeMs));
     // Gaps that follow each other faster than time passes are those of one backlog.
     if (!isFilling && monoMs - aside.gapSeenMs >= toMs - fromMs) aside.gapFromMs = fromMs;
     aside.gapToMs = toMs;
@@ -160,24 +142,20 @@ export class WindowOrder {
     return this.#aside.get(group) ?? this.#aside.set(group, new Aside());
   }
 
-  #old(group: Group, point: Point, newestMs: number, intervalMs: number): void {
-    this.#aside.get(group)?.forgetUsualGap(intervalMs);
-    const isInGap = this.#aside.get(group)?.isInGap(point) === true;
-    if (!this.#window.hasPassed(group, point)) {
-      this.#window.add(group, point, isInGap);
-      return;
+  #old(group: Group, point: Point, mark: Mark): void {
+    const input = this.#aside.get(group);
+    input?.forgetUsualGap(mark.intervalMs);
+    const isPassed = this.#window.hasPassed(group, point);
+    const { now } = this.#marks;
+    const placement = placeInWindow(mark, point.timeMs, isPassed, input ?? UNDISTURBED, now);
+    if (isPassed) {
+      const aside = this.#asideOf(group);
+      this.#setAside(aside, point);
+      if (placement === "skipped") this.#skip(group, aside, point);
+      else aside.hasLatePoint = true;
     }
-    const aside = this.#asideOf(group);
-    this.#setAside(aside, point);
-    // The next result lacks the point, so it cannot show a recovery.
-    if (isInGap) aside.hasLatePoint = true;
-    else if (aside.takesAsBackfill(point, newestMs)) this.#logBackfill(group);
-    else this.#addLate(group, aside, point);
-  }
-
-  #addLate(group: Group, aside: Aside, point: Point): void {
-    aside.hasLatePoint = true;
-    this.#window.add(group, point, false);
+    if (placement === "on arrival" || placement === "by time")
+      this.#window.add(group, point, placement === "by time");
   }
 
   #setAside(aside: Aside, point: Point): void {
@@ -219,12 +197,14 @@ export class WindowOrder {
     if (aside === undefined) return;
     const { points } = aside;
     // A join would take a window of the past for one that its other inputs lack.
-    aside.points = this.#context.out.feedsMerge ? [] : points.filter((one) => aside.isInGap(one));
+    aside.points = this.#context.out.feedsMerge ? [] : points.filter((one) => isInGap(aside, one.timeMs));
     this.#context.buffered.release(points.length - aside.points.length);
   }
 
-  #logBackfill(group: Group): void {
+  #skip(group: Group, aside: Aside, point: Point): void {
     const { monoMs } = this.#marks.now;
+    aside.backfillMs = monoMs;
+    aside.backfillTimeMs = point.timeMs;
     if (monoMs - this.#loggedMs < OLD_POINTS_LOG_MS) return;
     this.#loggedMs = monoMs;
     this.#context.log("info", "a window skips the points of a backfill", { group: group.id });
@@ -240,6 +220,7 @@ export class WindowOrder {
     if (last === undefined || this.#window.emitApart?.(group, points, last.timeMs + intervalMs))
       return;
     // Rare events leave gaps too, and a few late ones fill no window.
-    for (const point of points) this.#addLate(group, aside, point);
+    aside.hasLatePoint = true;
+    for (const point of points) this.#window.add(group, point, false);
   }
 }

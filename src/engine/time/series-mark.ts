@@ -1,9 +1,10 @@
 /**
- * The one rule that decides whether a point is old. `docs/contributing/late-data-details.md` says
- * what the nodes then do with it.
+ * The one rule that decides whether a point is old, and where a window puts an old point.
+ * `docs/contributing/late-data-details.md` says what the other nodes do with it.
  */
 
-import { CLOCK_TOLERANCE_MS, OLD_POINT_HOLD_MS } from "../limits.ts";
+import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
+import { BACKFILL_STEP_MS, CLOCK_TOLERANCE_MS, OLD_POINT_HOLD_MS } from "../limits.ts";
 
 export type PointClass = "current" | "future" | "old" | "clock step";
 
@@ -30,6 +31,42 @@ export function classify(mark: Mark, ms: number, now: Now, holdMs?: number): Poi
   if (isCorrection(mark.newestMs, ms, now.wallMs)) return "current";
   const waitedMs = mark.oldSinceMs === undefined ? 0 : now.monoMs - mark.oldSinceMs;
   return waitedMs < (holdMs ?? holdMsOf(mark, ms)) ? "old" : "clock step";
+}
+
+/** What a window knows about the input of one group. */
+export interface WindowInput {
+  /** The last period for which the window had no input. */
+  readonly gapFromMs: number;
+  readonly gapToMs: number;
+  /** When the last skipped point arrived in monotonic ms, and its timestamp. */
+  readonly backfillMs: number;
+  readonly backfillTimeMs: number;
+}
+
+/**
+ * An old point counts `on arrival` in the open window, as in InfluxData Kapacitor. One that fills a
+ * gap counts `by time`, or gets its `own window`. A backfill is `skipped`.
+ */
+export type Placement = "on arrival" | "by time" | "own window" | "skipped";
+
+/** `isPassed` is true if no window that is still to be emitted includes the old point at `ms`. */
+export function placeInWindow(
+  { newestMs }: Mark,
+  ms: number,
+  isPassed: boolean,
+  input: WindowInput,
+  now: Now,
+): Placement {
+  if (isInGap(input, ms)) return isPassed ? "own window" : "by time";
+  if (!isPassed) return "on arrival";
+  if (newestMs - ms >= OVERDUE_AGE_MAX_MS) return "skipped";
+  // A backfill remains one when it gets close to the present, in steps that follow each other.
+  const isRunning = now.monoMs - input.backfillMs < OLD_POINT_HOLD_MS;
+  return isRunning && ms - input.backfillTimeMs < BACKFILL_STEP_MS ? "skipped" : "on arrival";
+}
+
+export function isInGap({ gapFromMs, gapToMs }: WindowInput, ms: number): boolean {
+  return gapFromMs <= ms && ms < gapToMs;
 }
 
 /** True if a clock that was in the future has come over halfway back to the server's time. */
