@@ -174,6 +174,48 @@ describe.each([
   });
 });
 
+describe("a window that skips points", () => {
+  const script = `${source("m")}|window().period(30s).every(30s)|max('v')|alert().crit(lambda: "max" > 9)`;
+  const faultsOf = (server) =>
+    [...server.site.engine.rules.lastingFaults()]
+      .flat()
+      .map(({ example, reason }) => `${example}: ${reason}`);
+  const reported = [expect.stringMatching(/^host=a: a window keeps skipping .* time zone/)];
+
+  async function reportWith(server, minutes, oldTimesOf) {
+    for (let i = 0; i < 6 * minutes; i++) {
+      await write(server, [nowS(server)]);
+      await write(server, oldTimesOf(i));
+      await server.write("");
+    }
+  }
+
+  test("reports a second sender that stays two hours behind, until its clock is corrected", async () => {
+    const server = new Server(script);
+    const slow = () => [nowS(server) - 7_200];
+    await reportWith(server, 4, slow);
+    expect(faultsOf(server)).toEqual([]);
+    await reportWith(server, 2, slow);
+    expect(faultsOf(server)).toEqual(reported);
+    await server.restart();
+    await reportWith(server, 1, slow);
+    expect(faultsOf(server)).toEqual(reported);
+    await reportWith(server, 16, () => [nowS(server)]);
+    expect(faultsOf(server)).toEqual([]);
+    const [{ counts }] = server.site.engine.rules.query({ tasks: ["t"], examples: 0 });
+    expect(counts).toMatchObject({ ok: 1, failing: 0 });
+  });
+
+  test.each([
+    ["oldest first", (i) => range(NOW_S - DAY + 30 * i, 3)],
+    ["newest first", (i) => range(NOW_S - DAY - 30 * i, 3)],
+  ])("does not report a long backfill that is written %s", async (_, timesOf) => {
+    const server = new Server(script);
+    await reportWith(server, 20, timesOf);
+    expect(faultsOf(server)).toEqual([]);
+  });
+});
+
 test("a backlog that follows the present gives a join no window that its other input lacks", async () => {
   const count = (name) => `${source(name)}|window().period(30s).every(30s).align()|count('v')`;
   const server = new Server(`var n = ${count("n")}\n${count("m")}|join(n).as('m', 'n').fill(0)`);

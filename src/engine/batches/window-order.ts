@@ -10,11 +10,18 @@ import { compareTime } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { GroupState } from "../groups/group-state.ts";
-import { ASIDE_POINTS_MAX, OLD_POINT_HOLD_MS, OLD_POINTS_LOG_MS } from "../limits.ts";
+import {
+  ASIDE_POINTS_MAX,
+  BACKFILL_STEP_MS,
+  OLD_POINT_HOLD_MS,
+  OLD_POINTS_LOG_MS,
+  SLOW_CLOCK_MS,
+} from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import { detached } from "../points/series-lines.ts";
 import { seriesIdOf } from "../replication/series-tallies.ts";
 import { savedList, savedNumber } from "../snapshots/snapshot.ts";
+import type { Fault } from "../status/series-faults.ts";
 import { isInGap, type Mark, placeInWindow, type WindowInput } from "../time/series-mark.ts";
 import { GroupMarks, type SeriesMarks } from "../time/series-marks.ts";
 
@@ -32,6 +39,13 @@ export interface OrderedWindow {
   emitApart?(group: Group, points: readonly Point[], untilMs: number): boolean;
 }
 
+const SLOW_CLOCK: Fault = {
+  state: "failing",
+  reason:
+    "a window keeps skipping points that are over an hour older than the others of their series. " +
+    "Check the clock and the time zone of their sender, or give it a tag of its own",
+};
+
 class Aside implements WindowInput {
   points: Point[] = [];
   /** When the last point was set aside, in monotonic ms. */
@@ -42,6 +56,11 @@ class Aside implements WindowInput {
   gapSeenMs = Number.NEGATIVE_INFINITY;
   backfillMs = Number.NEGATIVE_INFINITY;
   backfillTimeMs = 0;
+  /** How far the skipped points are behind their series, and since which of its timestamps. */
+  lagMs = 0;
+  lagSinceMs = 0;
+  /** True while the group has the fault `SLOW_CLOCK`. */
+  isReported = false;
   /** True if the window has got a point that it had passed. Its next result then shows no recovery. */
   hasLatePoint = false;
 
@@ -67,19 +86,24 @@ export class WindowOrder {
     this.#aside = context.groupState({
       isDisposable: true,
       release: ({ points }) => context.buffered.release(points.length),
-      save: ({ gapFromMs, gapToMs, points, hasLatePoint }, out) => [
+      save: ({ gapFromMs, gapToMs, points, hasLatePoint, lagMs, lagSinceMs }, out) => [
         gapFromMs,
         gapToMs,
         points.map((one) => out.point(one)),
         Number(hasLatePoint),
+        lagMs,
+        lagSinceMs,
       ],
       load: (saved, _group, from) => {
-        const [gapFromMs, gapToMs, points, hasLatePoint] = savedList(saved);
+        const [gapFromMs, gapToMs, points, hasLatePoint, lagMs = 0, lagSinceMs = 0] =
+          savedList(saved);
         const aside = new Aside();
         aside.lastMs = marks.now.monoMs;
         aside.gapFromMs = savedNumber(gapFromMs);
         aside.gapToMs = savedNumber(gapToMs);
         aside.hasLatePoint = hasLatePoint === 1;
+        aside.lagMs = savedNumber(lagMs);
+        aside.lagSinceMs = savedNumber(lagSinceMs);
         from.points(points, (point) => this.#keep(aside, point));
         return aside;
       },
@@ -134,6 +158,8 @@ export class WindowOrder {
   }
 
   delete(group: Group): void {
+    const aside = this.#aside.get(group);
+    if (aside?.isReported) this.#endReport(group, aside);
     this.#marks.delete(group);
     this.#aside.discard(group);
   }
@@ -151,7 +177,7 @@ export class WindowOrder {
     if (isPassed) {
       const aside = this.#asideOf(group);
       this.#setAside(aside, point);
-      if (placement === "skipped") this.#skip(group, aside, point);
+      if (placement === "skipped") this.#skip(group, aside, point, mark);
       else aside.hasLatePoint = true;
     }
     if (placement === "on arrival" || placement === "by time")
@@ -197,22 +223,40 @@ export class WindowOrder {
     if (aside === undefined) return;
     const { points } = aside;
     // A join would take a window of the past for one that its other inputs lack.
-    aside.points = this.#context.out.feedsMerge ? [] : points.filter((one) => isInGap(aside, one.timeMs));
+    aside.points = this.#context.out.feedsMerge
+      ? []
+      : points.filter((one) => isInGap(aside, one.timeMs));
     this.#context.buffered.release(points.length - aside.points.length);
   }
 
-  #skip(group: Group, aside: Aside, point: Point): void {
+  /** A backfill catches up. A sender with a slow clock never does, and must not be ignored in silence. */
+  #skip(group: Group, aside: Aside, point: Point, { newestMs }: Mark): void {
     const { monoMs } = this.#marks.now;
     aside.backfillMs = monoMs;
     aside.backfillTimeMs = point.timeMs;
+    const lagMs = newestMs - point.timeMs;
+    if (Math.abs(lagMs - aside.lagMs) >= SLOW_CLOCK_MS) {
+      aside.lagMs = lagMs;
+      aside.lagSinceMs = newestMs;
+    } else if (newestMs - aside.lagSinceMs >= SLOW_CLOCK_MS) {
+      aside.isReported = true;
+      this.#context.faults.set(group, detached(point), SLOW_CLOCK);
+    }
     if (monoMs - this.#loggedMs < OLD_POINTS_LOG_MS) return;
     this.#loggedMs = monoMs;
     this.#context.log("info", "a window skips the points of a backfill", { group: group.id });
   }
 
+  #endReport(group: Group, aside: Aside): void {
+    aside.isReported = false;
+    this.#context.faults.clear(group);
+  }
+
   /** A backlog can come in many writes, so this waits until no more of it arrives. */
   #fillGap(group: Group, intervalMs: number): void {
     const aside = this.#aside.get(group);
+    if (aside?.isReported && this.#marks.now.monoMs - aside.backfillMs >= BACKFILL_STEP_MS)
+      this.#endReport(group, aside);
     if (!aside?.points.length || this.#marks.now.monoMs - aside.lastMs < OLD_POINT_HOLD_MS) return;
     this.#discard(group);
     const points = this.#take(aside);
