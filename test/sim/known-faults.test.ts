@@ -60,6 +60,11 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     ],
   ],
   [
+    "an overloaded member leaves a short warning between two levels to a peer that lags further",
+    "reference/overload 514011371 --members 2",
+    ["1 lost, 0 false: join2-inline a", "1 lost, 0 false: join2 a"],
+  ],
+  [
     "a deadman fires while a returning host's points wait for a silent member",
     "reference/partitions 500017",
     ["0 lost, 2 false: deadman3-inline c", "0 lost, 2 false: deadman3 c"],
