@@ -32,14 +32,6 @@ export const LAMBDAS_MAX = 4_096;
 /** Maximum compiled type variants per lambda. Further variants are interpreted. */
 export const VARIANTS_MAX = 16;
 
-/**
- * Maximum cached generated functions, which are shared by lambdas that differ only in constants.
- */
-export const SHARED_TEXTS_MAX = 4_096;
-
-/** Longer generated code is not cached, because it rarely recurs. */
-export const SHARED_TEXT_MAX = 16_384;
-
 /** Maximum lambdas that memoize tag-only results. Each uses one slot per series. */
 export const MEMO_LAMBDAS_MAX = 64;
 

@@ -11,7 +11,6 @@ export const conditionFunctions: readonly FunctionSpec[] = [
       { expression: 'isPresent("nowhere")', result: "false" },
       { expression: "isPresent(1)", result: "true" },
     ],
-    mayFail: false,
     pure: true,
     signatures: [
       signature(["missing"], "boolean", () => false),
@@ -25,7 +24,6 @@ export const conditionFunctions: readonly FunctionSpec[] = [
     name: "if",
     doc: "Returns the second argument if the first is TRUE, and the third otherwise. Both results must have the same type.",
     examples: [{ expression: "if(1 < 2, 'yes', 'no')", result: "yes" }],
-    mayFail: false,
     pure: true,
     signatures: [
       choice("float"),

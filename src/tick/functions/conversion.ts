@@ -17,7 +17,6 @@ export const conversionFunctions: readonly FunctionSpec[] = [
       { expression: "bool('True')", result: "true" },
       { expression: "bool(0)", result: "false" },
     ],
-    mayFail: true,
     pure: true,
     signatures: [
       signature(["boolean"], "boolean", (x) => x),
@@ -33,7 +32,6 @@ export const conversionFunctions: readonly FunctionSpec[] = [
       { expression: "int('42')", result: "42" },
       { expression: "int(-1.9)", result: "-1" },
     ],
-    mayFail: true,
     pure: true,
     signatures: [
       signature(["boolean"], "int", (x) => (x ? 1 : 0)),
@@ -49,7 +47,6 @@ export const conversionFunctions: readonly FunctionSpec[] = [
       { expression: "float(3)", result: "3" },
       { expression: "float('1e3')", result: "1000" },
     ],
-    mayFail: true,
     pure: true,
     signatures: [
       signature(["boolean"], "float", (x) => (x ? 1 : 0)),
@@ -65,7 +62,6 @@ export const conversionFunctions: readonly FunctionSpec[] = [
       { expression: "string(1.0)", result: "1" },
       { expression: "string(1500u)", result: "1500u" },
     ],
-    mayFail: false,
     pure: true,
     signatures: [
       signature(["boolean"], "string", String),
@@ -82,7 +78,6 @@ export const conversionFunctions: readonly FunctionSpec[] = [
       { expression: "string(duration(90, 1s))", result: "90s" },
       { expression: "string(duration('1h30m'))", result: "90m" },
     ],
-    mayFail: true,
     pure: true,
     signatures: [
       signature(["duration"], "duration", (x) => x),

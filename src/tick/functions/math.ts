@@ -70,7 +70,6 @@ export const mathFunctions: readonly FunctionSpec[] = [
     name: "pow10",
     doc: "10 to the power of n.",
     examples: [{ expression: "pow10(2)", result: "100" }],
-    mayFail: false,
     pure: true,
     signatures: [signature(["int"], "float", powerOfTen)],
   },
@@ -87,7 +86,7 @@ function unary(
 ): FunctionSpec {
   const signatures = [signature(["float"], "float", call)];
   const examples = [{ expression, result }];
-  return { name, doc, examples, signatures, mayFail: false, pure: true };
+  return { name, doc, examples, signatures, pure: true };
 }
 
 function binary(
@@ -99,7 +98,7 @@ function binary(
 ): FunctionSpec {
   const signatures = [signature(["float", "float"], "float", call)];
   const examples = [{ expression, result }];
-  return { name, doc, examples, signatures, mayFail: false, pure: true };
+  return { name, doc, examples, signatures, pure: true };
 }
 
 function ofOrder(
@@ -110,7 +109,7 @@ function ofOrder(
 ): FunctionSpec {
   const signatures = [signature(["int", "float"], "float", (order, x) => call(Number(order), x))];
   const doc = `Bessel function, ${kind} kind, order n. The order must be between −1,000,000 and 1,000,000.`;
-  return { name, doc, examples: [example], signatures, mayFail: true, pure: true };
+  return { name, doc, examples: [example], signatures, pure: true };
 }
 
 /** Follows C rather than JavaScript: pow(1, y) is 1 even for NaN, and pow(−1, ±∞) is 1. */

@@ -1,9 +1,9 @@
 /**
  * Describes a lambda function: its signatures, documentation, examples and implementation.
  *
- * Arguments must match one signature exactly. Only `mayFail` functions throw, and callers wrap
- * their errors as `error calling "name": …`. A function that is not `pure` also depends on its
- * state, the clock or randomness.
+ * Arguments must match one signature exactly. Callers wrap a function's errors as
+ * `error calling "name": …`. A function that is not `pure` also depends on its state, the clock or
+ * randomness.
  */
 
 import type { Random } from "#lib/random.ts";
@@ -60,7 +60,6 @@ export interface FunctionSpec {
   readonly doc: string;
   readonly examples: readonly Example[];
   readonly signatures: readonly Signature[];
-  readonly mayFail: boolean;
   readonly pure: boolean;
 }
 

@@ -9,7 +9,7 @@ import type { Int64 } from "#lib/int64.ts";
 import { work } from "#lib/work-meter.ts";
 import { type FunctionSpec, signature as plainSignature } from "./spec.ts";
 
-const pure = { mayFail: false, pure: true } as const;
+const pure = { pure: true } as const;
 
 /** A signature that counts the work on long strings. No function has more than four parameters. */
 const signature: typeof plainSignature = (params, result, call) => {
@@ -113,7 +113,6 @@ export const stringFunctions: readonly FunctionSpec[] = [
     name: "strReplace",
     doc: "Replaces the first n occurrences of the second string with the third. A negative n replaces all occurrences.",
     examples: [{ expression: "strReplace('oink oink', 'k', 'ky', 1)", result: "oinky oink" }],
-    mayFail: true,
     pure: true,
     signatures: [signature(["string", "string", "string", "int"], "string", replace)],
   },
@@ -121,7 +120,6 @@ export const stringFunctions: readonly FunctionSpec[] = [
     name: "strSubstring",
     doc: "Returns the substring between a start position (inclusive) and a stop position (exclusive), both in bytes. The stop position must not exceed the length.",
     examples: [{ expression: "strSubstring('abc', 0, 2)", result: "ab" }],
-    mayFail: true,
     pure: true,
     signatures: [signature(["string", "int", "int"], "string", substring)],
   },
@@ -197,7 +195,6 @@ export const stringFunctions: readonly FunctionSpec[] = [
     name: "regexReplace",
     doc: "Replaces every match of a regular expression. In the replacement, $1 and $name refer to capture groups.",
     examples: [{ expression: "regexReplace(/a(.)/, 'abab', 'x$1')", result: "xbxb" }],
-    mayFail: true,
     pure: true,
     signatures: [
       signature(["regex", "string", "string"], "string", (regex, s, by) =>

@@ -15,7 +15,6 @@ export const timeFunctions: readonly FunctionSpec[] = [
     name: "unixNano",
     doc: "Unix time in nanoseconds.",
     examples: [{ expression: 'unixNano("time")', result: "1600000000500000000" }],
-    mayFail: false,
     pure: true,
     signatures: [signature(["time"], "int", ({ ms, ns }) => fromBigInt(timeToNanos(ms, ns)))],
   },
@@ -34,7 +33,6 @@ export const timeFunctions: readonly FunctionSpec[] = [
     name: "now",
     doc: "The current time on the server.",
     examples: [{ expression: "unixNano(now())", result: "1600000000500000000" }],
-    mayFail: false,
     pure: false,
     signatures: [contextSignature([], "time", ({ services }) => services.now())],
   },
@@ -61,7 +59,6 @@ function field(
     name,
     doc,
     examples: [{ expression: `${name}("time")`, result }],
-    mayFail: true,
     pure: true,
     signatures: [
       contextSignature(["time"], "int", (context, time) => read(local(context, time))),

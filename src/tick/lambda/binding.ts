@@ -6,19 +6,12 @@ import type { LambdaState } from "./state.ts";
 import type { LambdaError, LambdaType, LambdaValue } from "./value.ts";
 
 /** Evaluates the lambda for a point that matches the binding. Throws `LambdaError`. */
-export type Run = (point: Point, state: LambdaState, extra: ExtraScope | undefined) => LambdaValue;
-
-/**
- * Tests `points[first … end − 1]` like `Lambda.testRun`. Stops at the first point whose shape or
- * tag keys differ from the state's, and returns its index, or `end`. Throws if an evaluation fails.
- */
-export type RunAll = (
-  points: readonly Point[],
-  first: number,
-  end: number,
+export type Run = (
+  point: Point,
   state: LambdaState,
-  results: Uint8Array,
-) => number;
+  extra: ExtraScope | undefined,
+  at: FieldSlots,
+) => LambdaValue;
 
 /** Where each reference is found. The arrays are parallel to `Lambda.references`. */
 export interface FieldSlots {
@@ -32,8 +25,6 @@ export interface FieldSlots {
 
 export interface Binding extends FieldSlots {
   readonly run: Run;
-  /** `undefined` if the lambda is interpreted. */
-  readonly runAll: RunAll | undefined;
   /** The result type, or "missing" if every evaluation throws. */
   readonly resultType: LambdaType;
   /** The error that `test` throws if the result is not a boolean. */

@@ -10,7 +10,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { work } from "#lib/work-meter.ts";
 import type { CallContext, FunctionSpec } from "../functions/spec.ts";
 import type { Binary, Call, Expression, LambdaExpression, Unary } from "../syntax/ast.ts";
-import { applyBinary, negate } from "./operations.ts";
+import { negate, operation } from "./operations.ts";
 import { binaryType, familyOf } from "./operators.ts";
 import { argumentProblem, callProblem, unusableNode } from "./problems.ts";
 import { compileRegex } from "./regex.ts";
@@ -121,7 +121,7 @@ class Walker {
     const left = this.#type;
     const b = this.run(node.right);
     const right = this.#type;
-    const value = applyBinary(operator, left, right, a, b);
+    const value = operation(operator, left, right)(a, b);
     return this.#typed(binaryType(operator, left, right) ?? "missing", value);
   }
 

@@ -17,7 +17,7 @@ import { LAMBDAS_MAX, VARIANTS_MAX } from "../limits.ts";
 import type { Expression, LambdaExpression } from "../syntax/ast.ts";
 import { callsOf, expressionKey, nodesOf, referencesOf } from "../syntax/inspect.ts";
 import type { Binding, FieldSlots, Run } from "./binding.ts";
-import { type Compiled, compile, type Source } from "./compiler.ts";
+import { type Compiled, compile, type Source, thrower } from "./compiler.ts";
 import { type Evaluated, interpret } from "./interpreter.ts";
 import { wrongType } from "./operators.ts";
 import { unusableResult } from "./problems.ts";
@@ -48,7 +48,7 @@ let earlier = new Map<string, Lambda>();
 let byTree = new WeakMap<Expression, Lambda>();
 
 /**
- * Returns the shared `Lambda` for an expression. Code is generated when the first point arrives.
+ * Returns the shared `Lambda` for an expression. It is compiled when the first point arrives.
  */
 export function compileLambda(expression: Expression): Lambda {
   const same = byTree.get(expression);
@@ -87,11 +87,8 @@ export class Lambda {
   readonly #nested: readonly LambdaExpression[];
   readonly #nestedIndex: ReadonlyMap<Expression, number>;
   #memos: SeriesMemos | undefined = undefined;
-  /**
-   * Compiled code by reference types, created lazily. An `undefined` entry means that the variant
-   * is interpreted.
-   */
-  #variants: Map<string, Compiled | undefined> | undefined = undefined;
+  /** Compiled code by reference types, created lazily. */
+  #variants: Map<string, Compiled> | undefined = undefined;
   #bounds: WeakMap<Shape, Binding[]> | undefined;
 
   constructor(expression: Expression) {
@@ -131,7 +128,7 @@ export class Lambda {
    */
   evaluate(point: Point, state: LambdaState, extra?: ExtraScope): LambdaValue {
     const bound = this.#boundFor(point, state, extra);
-    const value = bound.run(point, state, extra);
+    const value = bound.run(point, state, extra, bound);
     if (bound.valueError !== undefined) throw bound.valueError;
     return value;
   }
@@ -144,10 +141,10 @@ export class Lambda {
     work.renew();
     const bound = this.#boundFor(point, state, extra);
     if (bound.predicateError !== undefined) {
-      if (bound.resultType === "missing") bound.run(point, state, extra);
+      if (bound.resultType === "missing") bound.run(point, state, extra, bound);
       throw bound.predicateError;
     }
-    return bound.run(point, state, extra) === true;
+    return bound.run(point, state, extra, bound) === true;
   }
 
   /**
@@ -161,28 +158,22 @@ export class Lambda {
     state: LambdaState,
     results: Uint8Array,
   ): number {
-    let i = first;
-    while (i < end) {
+    for (let i = first; i < end; i++) {
       const point = points[i] as Point;
       const { runIndex } = point;
       if (runIndex < 0) return i;
-      if (results[runIndex] !== 0) {
-        i++;
-        continue;
-      }
+      if (results[runIndex] !== 0) continue;
       const bound = this.#boundFor(point, state, undefined);
       if (bound.predicateError !== undefined) return i;
       try {
-        if (bound.runAll !== undefined) i = bound.runAll(points, i, end, state, results);
-        else results[runIndex] = bound.run(point, state, undefined) === true ? 1 : 2;
+        results[runIndex] = bound.run(point, state, undefined, bound) === true ? 1 : 2;
       } catch {
         // Return the failing point. The caller tests it individually to get the error, or with
         // a budget of its own if the run has used up the shared one.
-        while (results[(points[i] as Point).runIndex] !== 0) i++;
         return i;
       }
     }
-    return i;
+    return end;
   }
 
   /** Returns the binding for a point, reusing the previous one if it still applies. */
@@ -262,21 +253,13 @@ export class Lambda {
     );
     if (conflict !== undefined) {
       const run = thrower(new LambdaError(conflictText(conflict)));
-      return {
-        ...shared,
-        run,
-        runAll: undefined,
-        resultType: "missing",
-        ...resultTypeErrors("missing"),
-      };
+      return { ...shared, run, resultType: "missing", ...resultTypeErrors("missing") };
     }
     const sources = this.references.map((name, i) => sourceOf(name, i, point.shape, places, extra));
     const variant = this.#variant(sources);
-    const { slots, tags, extras } = places;
-    const run = variant?.bind(slots, tags, extras) ?? this.#interpreted();
-    const runAll = variant?.bindAll(slots, tags, extras);
+    const run = variant?.run ?? this.#interpreted();
     const resultType = variant?.resultType ?? this.#typeFor(point, extra);
-    return { ...shared, run, runAll, resultType, ...resultTypeErrors(resultType) };
+    return { ...shared, run, resultType, ...resultTypeErrors(resultType) };
   }
 
   #variant(sources: readonly Source[]): Compiled | undefined {
@@ -396,12 +379,6 @@ function sourceKey(source: Source): string {
     default:
       return source.from;
   }
-}
-
-function thrower(error: LambdaError): Run {
-  return () => {
-    throw error;
-  };
 }
 
 function resultTypeErrors(type: LambdaType): Pick<Binding, "predicateError" | "valueError"> {

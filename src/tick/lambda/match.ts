@@ -151,7 +151,6 @@ function functionsFor(
       name,
       doc: "",
       examples: [],
-      mayFail: false,
       pure: false,
       ...known,
       signatures: [own, ...(known?.signatures ?? [])],

@@ -1,7 +1,4 @@
-/**
- * Applies operators to type-checked values. The interpreter and compiled code share these functions
- * wherever a native JavaScript operator is not enough.
- */
+/** The operators on type-checked values, which the interpreter and compiled code share. */
 
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Int64 } from "#lib/int64.ts";
@@ -15,123 +12,102 @@ import { LambdaError, type LambdaType, type LambdaValue } from "./value.ts";
 const DIVISION_ERROR = new LambdaError(DIVIDE_BY_ZERO);
 
 /** Truncating int64 division; throws `LambdaError` for 0. */
-export function divide(a: Int64, b: Int64): Int64 {
+function divide(a: Int64, b: Int64): Int64 {
   if (b === 0) throw DIVISION_ERROR;
   return div(a, b);
 }
 
 /** Remainder with the sign of the dividend; throws `LambdaError` for 0. */
-export function remainder(a: Int64, b: Int64): Int64 {
+function remainder(a: Int64, b: Int64): Int64 {
   if (b === 0) throw DIVISION_ERROR;
   return rem(a, b);
 }
 
 /** A duration times a float, truncated to nanoseconds. */
-export function scale(duration: Int64, factor: number): Int64 {
+function scale(duration: Int64, factor: number): Int64 {
   return fromFloat(toFloat(duration) * factor);
 }
 
 /** A duration divided by a float, truncated to nanoseconds. */
-export function shrink(duration: Int64, divisor: number): Int64 {
+function shrink(duration: Int64, divisor: number): Int64 {
   return fromFloat(toFloat(duration) / divisor);
 }
 
+type Operation = (a: LambdaValue, b: LambdaValue) => LambdaValue;
+type Comparison = "==" | "!=" | "<" | "<=" | ">" | ">=";
+type Arithmetic = "+" | "-" | "*" | "/" | "%";
+
+/** For operands of one type. Integers are canonical, so `===` holds for numbers and bigints. */
+const COMPARISONS: Readonly<Record<Comparison, Operation>> = {
+  "==": (a, b) => a === b,
+  "!=": (a, b) => a !== b,
+  "<": (a, b) => (a as Int64) < (b as Int64),
+  "<=": (a, b) => (a as Int64) <= (b as Int64),
+  ">": (a, b) => (a as Int64) > (b as Int64),
+  ">=": (a, b) => (a as Int64) >= (b as Int64),
+};
+
+const ON_FLOATS: Readonly<Record<Arithmetic, Operation>> = {
+  "+": (a, b) => (a as number) + (b as number),
+  "-": (a, b) => (a as number) - (b as number),
+  "*": (a, b) => (a as number) * (b as number),
+  "/": (a, b) => (a as number) / (b as number),
+  "%": (a, b) => (a as number) % (b as number),
+};
+
+/** Arithmetic on integers and durations. */
+const ON_INTEGERS: Readonly<Record<Arithmetic, Operation>> = {
+  "+": (a, b) => add(a as Int64, b as Int64),
+  "-": (a, b) => sub(a as Int64, b as Int64),
+  "*": (a, b) => mul(a as Int64, b as Int64),
+  "/": (a, b) => divide(a as Int64, b as Int64),
+  "%": (a, b) => remainder(a as Int64, b as Int64),
+};
+
 /**
- * Applies a binary operator. `AND` and `OR` are handled by the caller, because they short-circuit.
+ * Returns the function of a binary operator for the types of its operands. `AND` and `OR` are
+ * handled by the caller, because they short-circuit.
  */
-export function applyBinary(
+export function operation(
   operator: Exclude<BinaryOperator, "AND" | "OR">,
   left: LambdaType,
   right: LambdaType,
-  a: LambdaValue,
-  b: LambdaValue,
-): LambdaValue {
+): Operation {
   switch (operator) {
-    case "==":
-      return order(left, right, a, b) === 0;
-    case "!=":
-      return order(left, right, a, b) !== 0;
-    case "<":
-      return order(left, right, a, b) < 0;
-    case "<=":
-      return order(left, right, a, b) <= 0;
-    case ">":
-      return order(left, right, a, b) > 0;
-    case ">=":
-      return order(left, right, a, b) >= 0;
     case "=~":
-      return (b as Regex).test(a as string);
+      return (a, b) => (b as Regex).test(a as string);
     case "!~":
-      return !(b as Regex).test(a as string);
+      return (a, b) => !(b as Regex).test(a as string);
+    case "+":
+    case "-":
+    case "*":
+    case "/":
+    case "%":
+      return arithmetic(operator, left, right);
     default:
-      return calculate(operator, left, right, a, b);
+      return comparison(operator, left, right);
   }
 }
 
-/**
- * Three-way comparison. Returns NaN if either float is NaN, which makes every comparison except !=
- * false.
- */
-function order(left: LambdaType, right: LambdaType, a: LambdaValue, b: LambdaValue): number {
-  if (left === "string") return compareBytes(a as string, b as string);
-  if (left === "boolean") return a === b ? 0 : 1;
-  const mixed = left !== right || left === "float";
-  const x = mixed ? toFloat(a as Int64) : (a as Int64);
-  const y = mixed ? toFloat(b as Int64) : (b as Int64);
-  return x === y ? 0 : x < y ? -1 : x > y ? 1 : Number.NaN;
+function comparison(operator: Comparison, left: LambdaType, right: LambdaType): Operation {
+  const compare = COMPARISONS[operator];
+  if (left !== right) return (a, b) => compare(toFloat(a as Int64), toFloat(b as Int64));
+  if (left !== "string" || operator === "==" || operator === "!=") return compare;
+  return (a, b) => compare(compareBytes(a as string, b as string), 0);
+}
+
+function arithmetic(operator: Arithmetic, left: LambdaType, right: LambdaType): Operation {
+  if (left === "string") return (a, b) => concat(a as string, b as string);
+  if (left === "float" && right === "float") return ON_FLOATS[operator];
+  if (left === "float") return (a, b) => scale(b as Int64, a as number);
+  if (right !== "float") return ON_INTEGERS[operator];
+  return (a, b) => (operator === "*" ? scale : shrink)(a as Int64, b as number);
 }
 
 /** Repeated concatenation doubles a string's length at no cost, until something reads it. */
-export function concat(a: string, b: string): string {
+function concat(a: string, b: string): string {
   work.spendOnText(a.length + b.length);
   return a + b;
-}
-
-function calculate(
-  operator: "+" | "-" | "*" | "/" | "%",
-  left: LambdaType,
-  right: LambdaType,
-  a: LambdaValue,
-  b: LambdaValue,
-): LambdaValue {
-  if (left === "string") return concat(a as string, b as string);
-  if (left === "float" && right === "float") return onFloats(operator, a as number, b as number);
-  if (left === "float") return scale(b as Int64, a as number);
-  if (right === "float") {
-    return (operator === "*" ? scale : shrink)(a as Int64, b as number);
-  }
-  return onIntegers(operator, a as Int64, b as Int64);
-}
-
-function onFloats(operator: "+" | "-" | "*" | "/" | "%", a: number, b: number): number {
-  switch (operator) {
-    case "+":
-      return a + b;
-    case "-":
-      return a - b;
-    case "*":
-      return a * b;
-    case "/":
-      return a / b;
-    case "%":
-      return a % b;
-  }
-}
-
-/** Arithmetic on integers and durations. */
-function onIntegers(operator: "+" | "-" | "*" | "/" | "%", a: Int64, b: Int64): Int64 {
-  switch (operator) {
-    case "+":
-      return add(a, b);
-    case "-":
-      return sub(a, b);
-    case "*":
-      return mul(a, b);
-    case "/":
-      return divide(a, b);
-    case "%":
-      return remainder(a, b);
-  }
 }
 
 /** Unary minus. */

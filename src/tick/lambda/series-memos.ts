@@ -26,15 +26,10 @@ const released = new FinalizationRegistry<number>((slot) => {
 });
 
 export class SeriesMemos {
-  /** Identifies this lambda in entries. Generated code compares it inline. */
-  readonly owner = ++owners;
+  /** Identifies this lambda in entries. */
+  readonly #owner = ++owners;
   readonly #sites = new Map<Expression, number>();
   #slot = -1;
-
-  /** The reserved slot, or −1. */
-  get slot(): number {
-    return this.#slot;
-  }
 
   /** Reserves a slot if necessary. Returns false if none is available. */
   open(): boolean {
@@ -57,9 +52,9 @@ export class SeriesMemos {
   /** Returns the memoized results for a series, initially empty. Call `open` first. */
   of(series: Series): (LambdaValue | undefined)[] {
     const entry = series.slots[this.#slot] as Entry | undefined;
-    if (entry !== undefined && entry.owner === this.owner) return entry.results;
+    if (entry !== undefined && entry.owner === this.#owner) return entry.results;
     const results = new Array<LambdaValue | undefined>(this.#sites.size).fill(undefined);
-    series.setSlot(this.#slot, { owner: this.owner, results } satisfies Entry);
+    series.setSlot(this.#slot, { owner: this.#owner, results } satisfies Entry);
     return results;
   }
 }
