@@ -1,47 +1,63 @@
 /**
- * Encodes remote write 1.0 messages.
+ * Encodes remote write 1.0 messages. Parts of a message are strings with one character per byte, so
+ * that a series' encoded labels also serve as its key.
  *
  * Source: https://prometheus.io/docs/specs/prw/remote_write_spec/.
  */
 
-import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { compareBytes } from "#lib/formats/json.ts";
 import { storedBlock } from "#lib/formats/snappy.ts";
 
 export interface WrittenSample {
-  /** From `encodeLabels`, so that a series which is written again and again is encoded once. */
-  readonly labels: Uint8Array;
+  /** From `encodeLabels`. */
+  readonly labels: string;
   readonly ms: number;
   /** Without a value, the sample marks the series as stale. */
   readonly value?: number;
 }
 
-/** The bits of the NaN with which Prometheus marks the end of a series. */
-const STALE = 0x7ff0_0000_0000_0002n;
+/** The bytes of the NaN with which Prometheus marks the end of a series. */
+const STALE = "\x02\0\0\0\0\0\xf0\x7f";
+const SAMPLE_VALUE_TAG = "\x09";
+const SAMPLE_TIME_TAG = "\x10";
 
-const field = (writer: BinaryWriter, number: number): BinaryWriter =>
-  writer.tag(number, WireType.LengthDelimited);
+const scratch = Buffer.alloc(8);
 
 /** Leaves out empty labels, which Prometheus treats as absent. */
-export function encodeLabels(labels: Readonly<Record<string, string>>): Uint8Array {
-  const writer = new BinaryWriter();
-  for (const [name, value] of Object.entries(labels).sort(([a], [b]) => compareBytes(a, b))) {
-    if (value === "") continue;
-    field(writer, 1).fork();
-    field(writer, 1).string(name);
-    field(writer, 2).string(value).join();
+export function encodeLabels(labels: Readonly<Record<string, string>>): string {
+  let encoded = "";
+  for (const name of Object.keys(labels).sort(compareBytes)) {
+    const value = labels[name];
+    if (value) encoded += field(1, field(1, utf8(name)) + field(2, utf8(value)));
   }
-  return writer.finish();
+  return encoded;
 }
 
 export function encodeWriteRequest(samples: readonly WrittenSample[]): Uint8Array<ArrayBuffer> {
-  const writer = new BinaryWriter();
+  let encoded = "";
   for (const { labels, ms, value } of samples) {
-    field(writer, 1).fork().raw(labels);
-    field(writer, 2).fork().tag(1, WireType.Bit64);
-    if (value === undefined) writer.fixed64(STALE);
-    else writer.double(value);
-    writer.tag(2, WireType.Varint).int64(ms).join().join();
+    const bytes = value === undefined ? STALE : double(value);
+    encoded += field(1, labels + field(2, SAMPLE_VALUE_TAG + bytes + SAMPLE_TIME_TAG + varint(ms)));
   }
-  return storedBlock(writer.finish());
+  return storedBlock(Buffer.from(encoded, "latin1"));
+}
+
+/** A length-delimited field. */
+function field(number: number, bytes: string): string {
+  return varint(number * 8 + 2) + varint(bytes.length) + bytes;
+}
+
+function varint(value: number): string {
+  if (value < 0x80) return String.fromCharCode(value);
+  return String.fromCharCode((value % 0x80) + 0x80) + varint(Math.floor(value / 0x80));
+}
+
+function double(value: number): string {
+  scratch.writeDoubleLE(value);
+  return scratch.toString("latin1");
+}
+
+/** ASCII text is its own encoding. */
+function utf8(text: string): string {
+  return /^[\0-\x7f]*$/.test(text) ? text : Buffer.from(text).toString("latin1");
 }

@@ -22,7 +22,7 @@ export interface GroupRunDeps extends GroupStatusesDeps, Omit<WriteQueueDeps, "s
 
 interface RuleState extends RecordingRule {
   query?: OpenPromQuery;
-  series: series.RuleSeries;
+  series: series.WrittenSeries;
 }
 
 type Tick = { readonly group: RunningGroup; readonly tickMs: number };
@@ -59,7 +59,8 @@ export class GroupRun {
   define(rules: readonly RecordingRule[]): void {
     const keyOf = ({ name, labels }: RecordingRule): string => JSON.stringify([name, labels]);
     const former = Map.groupBy(this.#rules, keyOf);
-    const seriesOf = (rule: RecordingRule) => former.get(keyOf(rule))?.shift()?.series ?? new Map();
+    const seriesOf = (rule: RecordingRule) =>
+      former.get(keyOf(rule))?.shift()?.series ?? series.NOTHING_WRITTEN;
     this.#rules = rules.map((rule) => ({ ...rule, series: seriesOf(rule) }));
     this.#rules.push(...[...former.values()].flat());
   }
@@ -81,7 +82,7 @@ export class GroupRun {
   /** Called at each tick at which another member writes. */
   follow(group: RunningGroup): void {
     if (this.#isBusy) return;
-    for (const rule of this.#rules) rule.series = new Map();
+    for (const rule of this.#rules) rule.series = series.NOTHING_WRITTEN;
     [this.last, this.writeProblem] = [undefined, ""];
     group.setFailure(undefined);
   }
@@ -185,11 +186,11 @@ export class GroupRun {
     const samples = series.samplesOnlyIn(current, sameName);
     sameName.push(current);
     const isWhole = status?.isWarmingUp !== true;
-    this.queue.add(
-      rule.name,
-      samples.concat(isWhole ? series.staleMarkers(rule.series, sameName, ms) : []),
-    );
-    rule.series = isWhole ? current : new Map([...rule.series, ...current]);
+    const old = rule.series;
+    const kept = isWhole ? current.keys() : new Set([...series.labelsIn(old), ...current.keys()]);
+    rule.series = series.writtenSeries(old, [...kept]);
+    const stale = isWhole && rule.series !== old ? series.staleMarkers(old, sameName, ms) : [];
+    this.queue.add(rule.name, samples.concat(stale));
     return isWhole;
   }
 }

@@ -6,25 +6,44 @@ import type { RecordingRule } from "#engine/prometheus/recording-group.ts";
 import { makeSeries } from "#model/series.ts";
 import { RECORDING_SERIES_MAX } from "../limits.ts";
 
-/** The last sample of each series of a rule, by a key that is equal for equal labels. */
+/** The samples of one evaluation of a rule, by their encoded labels. */
 export type RuleSeries = ReadonlyMap<string, WrittenSample>;
+
+/**
+ * The encoded labels of the series that a rule has written, joined by `SEPARATOR`. The string is
+ * replaced only when the series change, so that an evaluation leaves no garbage in the old heap.
+ */
+export interface WrittenSeries {
+  readonly size: number;
+  readonly text: string;
+}
+
+export const NOTHING_WRITTEN: WrittenSeries = { size: 0, text: "" };
+
+/** No UTF-8 text or varint has eleven such bytes, and encoded labels do not begin or end with one. */
+const SEPARATOR = "\xff".repeat(11);
+
+/** Returns `old` if it has these labels. */
+export function writtenSeries(old: WrittenSeries, labels: readonly string[]): WrittenSeries {
+  const text = labels.join(SEPARATOR);
+  return text === old.text ? old : { size: labels.length, text };
+}
+
+export function labelsIn({ size, text }: WrittenSeries): readonly string[] {
+  return size === 0 ? [] : text.split(SEPARATOR);
+}
 
 const NO_SERIES = makeSeries("", "", "", {});
 
 /** Takes the series of a result as they arrive, so that a large one does not block the process. */
 export class RecordedResult {
   readonly #own: Readonly<Record<string, string>>;
-  readonly #previous: RuleSeries;
   readonly #ms: number;
   readonly #series = new Map<string, WrittenSample>();
   #error = "";
 
-  constructor(
-    { name, labels, series }: RecordingRule & { readonly series: RuleSeries },
-    ms: number,
-  ) {
+  constructor({ name, labels }: RecordingRule, ms: number) {
     this.#own = { __name__: name, ...Object.fromEntries(labels) };
-    this.#previous = series;
     this.#ms = ms;
   }
 
@@ -45,13 +64,10 @@ export class RecordedResult {
     const [value, ...others] = one.points(NO_SERIES).next()?.values ?? [];
     if (typeof value !== "number" || others.length > 0 || one.size > 1)
       return "the result must be a scalar or an instant vector without native histograms";
-    const all: Record<string, string> = { ...one.tags, ...this.#own };
-    let key = "";
-    for (const label of Object.keys(all).sort()) if (all[label]) key += `${label}\0${all[label]}\0`;
-    if (this.#series.has(key))
+    const labels = encodeLabels({ ...one.tags, ...this.#own });
+    if (this.#series.has(labels))
       return "vector contains metrics with the same labelset after applying rule labels";
-    const labels = this.#previous.get(key)?.labels ?? encodeLabels(all);
-    this.#series.set(key, { labels, ms: this.#ms, value });
+    this.#series.set(labels, { labels, ms: this.#ms, value });
     return "";
   }
 }
@@ -63,8 +79,10 @@ export function samplesOnlyIn(series: RuleSeries, others: readonly RuleSeries[])
   return samples;
 }
 
-export function staleMarkers(old: RuleSeries, current: readonly RuleSeries[], ms: number) {
-  return samplesOnlyIn(old, current).map(({ labels }): WrittenSample => ({ labels, ms }));
+export function staleMarkers(old: WrittenSeries, current: readonly RuleSeries[], ms: number) {
+  return labelsIn(old)
+    .filter((labels) => !current.some((one) => one.has(labels)))
+    .map((labels): WrittenSample => ({ labels, ms }));
 }
 
 const NAMELESS_SELECTOR = /(?:^|[^\w:\s]|\s(?:and|or|unless|bool))\s*\{|#/i;

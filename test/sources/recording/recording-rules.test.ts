@@ -230,7 +230,7 @@ describe("the store", () => {
       send: () => new Promise(() => {}),
     });
     for (let ms = 0; ms < 10; ms++) {
-      queue.add("r", [{ labels: new Uint8Array(), ms, value: 1 }]);
+      queue.add("r", [{ labels: "", ms, value: 1 }]);
       queue.flush();
     }
     expect([buffer.samples, queue.counts.samples_dropped]).toEqual([RECORDING_BUFFER_MAX, 7]);
