@@ -13,6 +13,7 @@ const PEOPLE_PER_ROTA = 5;
 const ALERTS = 1_000;
 const HISTORY_STORMS = 10;
 const REQUESTS = 20;
+const ORDINARY_WRITES = 10;
 /** The server is quiet if it uses less than a tenth of a core for this long. */
 const QUIET_MS = 1_500;
 const QUIET_BOUND_MS = 120_000;
@@ -158,6 +159,12 @@ async function storm({ alerts, daemon, receiver, write }: Company): Promise<Figu
   };
 }
 
+/** Ordinary traffic first lets the engine's runs grow to their full length. */
+async function stormAfterTraffic({ daemon, write }: Company): Promise<Figures> {
+  for (const _ of range(ORDINARY_WRITES)) await write(0, "resolved");
+  return { "ms CPU of the longest pause": await longestPauseMs(daemon, () => write(0, "firing")) };
+}
+
 export const COMPANY_BENCHES: readonly Measurement[] = [
   {
     name: "alerts-poll",
@@ -176,5 +183,11 @@ export const COMPANY_BENCHES: readonly Measurement[] = [
     what: "1,000 new alerts of scripts, of which a fifth page one of 20 rotas",
     targets: { "CPU-s": "release", "KB written per alert": "release" },
     run: (scale) => withCompany(scale, storm),
+  },
+  {
+    name: "storm-pause",
+    what: "the alerts of `rota-storm` after ordinary traffic, while the server is pinged",
+    targets: { "ms CPU of the longest pause": 60 },
+    run: (scale) => withCompany(scale, stormAfterTraffic),
   },
 ];
