@@ -8,17 +8,20 @@ interface Titled {
 
 /** An icon shows the level. */
 const LEVEL_PREFIX = /^(OK|INFO|WARNING|CRITICAL): /;
-/** Health alerts and a starter rule end with instructions that have this command. */
-const COMMAND = "kapacitor alert end ";
-const ADVICE = new RegExp(String.raw`(?<=\.) (To fix it,|[^.]*${COMMAND}).*`, "s");
+/**
+ * Health alerts and a starter rule end with instructions that have this command. Stored alerts and
+ * copies of the rule can have its alias.
+ */
+const COMMAND = /kapacitor alert (?:resolve|end) /;
+const ADVICE = new RegExp(String.raw`(?<=\.) (To fix it,|[^.]*${COMMAND.source}).*`, "s");
 
 export function adviceOf({ message }: Titled): string {
-  return (message.includes(COMMAND) && ADVICE.exec(message)?.[0].trim()) || "";
+  return (COMMAND.test(message) && ADVICE.exec(message)?.[0].trim()) || "";
 }
 
 export function pageTitle({ id, message, title = message }: Titled): string {
   const text = title.replace(LEVEL_PREFIX, "") || id;
-  if (text.includes(COMMAND)) return text.replace(ADVICE, "");
+  if (COMMAND.test(text)) return text.replace(ADVICE, "");
   if (text !== id) return text;
   // Without annotations, the message of a Prometheus alert is only its labels.
   const labels = id.split(/,(?=\w+=)/);

@@ -106,7 +106,7 @@ describe("alert", () => {
     expect(await alert("list")).toEqual([
       "Level    Time                Topic Event       Notified                     Message",
       "CRITICAL 01 Jan 70 00:16 UTC t     cpu:host=h1 bad (failed, retrying), good cpu:host=h1 is CRITICAL (as of 01 Jan 70 00:16 UTC)",
-      `warning: 1 alert is still firing, because task cpu_alert is gone. To resolve it, run: kapacitor -url http://127.0.0.1:${api.port} alert end -task cpu_alert`,
+      `warning: 1 alert is still firing, because task cpu_alert is gone. To resolve it, run: kapacitor -url http://127.0.0.1:${api.port} alert resolve -task cpu_alert`,
     ]);
     const [silence = ""] = await command("silence", "add", "-for", "1h", "tag:host=h1");
     expect((await alert("list"))[1]).toContain(" silenced, good ");

@@ -17,3 +17,9 @@ test("a command moves out of the title of a health alert, and a user's message s
   const message = "Disk full. To fix it, delete logs.";
   expect(pageTitle({ id: "disk", message })).toBe(message);
 });
+
+test.each(["resolve", "end"])("the command `alert %s` moves out of a rule's title", (verb) => {
+  const advice = `If it is retired, run: kapacitor alert ${verb} task.silent-host 'web1' -force`;
+  const alert = { id: "web1", message: `web1 has stopped reporting. ${advice}` };
+  expect([pageTitle(alert), adviceOf(alert)]).toEqual(["web1 has stopped reporting.", advice]);
+});

@@ -66,7 +66,7 @@ test("a failed site and a failed job each page once and escalate, and the repair
   const outage = await pushTo(tour, "primary", /fra-router/);
   expect(outage).toContain("shop-fra.example.com");
   expect(outage).toMatch(/fra-\w+ has stopped reporting/);
-  expect(outage).not.toContain("kapacitor alert end");
+  expect(outage).not.toContain("kapacitor alert resolve");
   for (const pattern of [/JobFailed/, /fra-router/])
     expect(await pushTo(tour, "backup", pattern)).toContain("Anna did not respond");
   const { primary, backup } = (await stateOf(tour)).feeds;

@@ -61,7 +61,7 @@ export async function warnOfOrphansOfTasks(
 /** Further reasons are only counted. */
 const REASONS_MAX = 10;
 
-/** The arguments of `alert end` for alerts that are orphaned for the same reason. */
+/** The arguments of `alert resolve` for alerts that are orphaned for the same reason. */
 function resolveArguments([first, ...others]: readonly ListedEvent[]): string {
   if (first === undefined) return "";
   if (first.task !== "") return `-task ${shellWord(first.task)}`;
@@ -83,7 +83,7 @@ export async function warnOfOrphans(
   for (const [reason, alerts] of reasons.slice(0, REASONS_MAX)) {
     const isOne = alerts.length === 1;
     const what = isOne ? "1 alert is still firing" : `${alerts.length} alerts are still firing`;
-    const command = `kapacitor ${server}alert end ${resolveArguments(alerts)}`;
+    const command = `kapacitor ${server}alert resolve ${resolveArguments(alerts)}`;
     await warn(`${what}, because ${reason}. To resolve ${isOne ? "it" : "them"}, run: ${command}`);
   }
   const more = reasons.length - REASONS_MAX;

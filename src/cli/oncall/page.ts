@@ -45,7 +45,7 @@ export async function sendPage(
     throw error;
   });
   report(context, page, [
-    `${name} is being paged. To resolve the page, run: kapacitor alert end ${page.topic} ${page.event}`,
+    `${name} is being paged. To resolve the page, run: kapacitor alert resolve ${page.topic} ${page.event}`,
   ]);
   if (wait !== undefined && dryRun === undefined)
     return awaitAnswer(page, Number(waitNs) / 1e6, context);

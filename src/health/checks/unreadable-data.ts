@@ -6,7 +6,7 @@ import { type HealthIssue, ITEMS_MAX, subjectsOf } from "../health-issue.ts";
 
 export const UNREADABLE_DATA_ID = "disk:unreadable-data";
 
-export const UNREADABLE_DATA_ADVICE = `check the disk, and apply your files again or restore a backup; then run kapacitor alert end kapacitor ${UNREADABLE_DATA_ID}`;
+export const UNREADABLE_DATA_ADVICE = `check the disk, and apply your files again or restore a backup; then run kapacitor alert resolve kapacitor ${UNREADABLE_DATA_ID}`;
 
 export const unreadableData: HealthCheck = {
   alerts: [

@@ -147,7 +147,7 @@ export async function orphanFindings(
     to: "all",
     check: "alert",
     problem: `orphaned alerts ${few(alerts.map(({ topic, state }) => `${topic}/${state.id}`))}: ${why}`,
-    advice: `resolve them: kapacitor alert end ${whichOf(alerts[0])}`,
+    advice: `resolve them: kapacitor alert resolve ${whichOf(alerts[0])}`,
   }));
 }
 

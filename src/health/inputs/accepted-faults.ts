@@ -1,5 +1,5 @@
 /**
- * Missing fields that someone has accepted with `alert end`. The acceptance covers as many series as
+ * Missing fields that someone has accepted with `alert resolve`. The acceptance covers as many series as
  * have lacked the field ever since, so that a later loss is reported.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Lost inputs that someone has accepted with `alert end`. A record only carries that decision to the
+ * Lost inputs that someone has accepted with `alert resolve`. A record only carries that decision to the
  * members that run the rules. Their histories keep it, until the data is steady again.
  */
 

@@ -222,7 +222,7 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     await this.#save([...all, ...healthy], slice);
   }
 
-  /** True if `alert end` has accepted that these series lack their field. */
+  /** True if `alert resolve` has accepted that these series lack their field. */
   isAccepted(fault: LastingFault): boolean {
     const rule = this.#watched.get(fault.task);
     return rule !== undefined && isAcceptedFault(rule, fault);

@@ -87,7 +87,7 @@ export function lostInputIssues(
   };
 }
 
-/** Applies `alert end` to the inputs that its alert was about. `all` includes the databases. */
+/** Applies `alert resolve` to the inputs that its alert was about. `all` includes the databases. */
 export function applyAccepted(
   accepted: readonly AcceptedLoss[],
   all: readonly WatchedRule[],
@@ -196,7 +196,7 @@ function lossIssue(cause: string, losses: readonly Loss[]): HealthIssue {
 }
 
 export function howToAccept(id: string): string {
-  return `To accept the loss, run: kapacitor alert end kapacitor '${id.replaceAll("'", "'\\''")}'`;
+  return `To accept the loss, run: kapacitor alert resolve kapacitor '${id.replaceAll("'", "'\\''")}'`;
 }
 
 export function sentence(text: string): string {

@@ -33,7 +33,7 @@ test("a deleted task is reported once, with its first alerts and the command to 
       check: "alert",
       problem:
         "orphaned alerts hosts/web0, hosts/web1, hosts/web2, hosts/web3, hosts/web4 and 3 more: task old is gone",
-      advice: "resolve them: kapacitor alert end -task old",
+      advice: "resolve them: kapacitor alert resolve -task old",
     },
   ]);
 });

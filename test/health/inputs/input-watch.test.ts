@@ -102,7 +102,9 @@ describe.each([
     const { issues } = site;
     expect(Object.values(issues)).toEqual([expect.stringMatching(/^The rule r has had no usable/)]);
     expect(Object.values(issues)[0]).toContain(reason);
-    expect(Object.values(issues)[0]).toContain(`alert end kapacitor '${Object.keys(issues)[0]}'`);
+    expect(Object.values(issues)[0]).toContain(
+      `alert resolve kapacitor '${Object.keys(issues)[0]}'`,
+    );
     expect(site.status("r")).toMatchObject({ state: "lost-data", lastMs: expect.any(Number) });
     site.restart();
     await site.run(MINUTE, after);

@@ -40,7 +40,7 @@ export class Site {
   /** Every message that any member has reported so far, by alert ID. */
   readonly reported = new Map<string, string>();
   subscription;
-  /** The alerts that `alert end` has accepted. */
+  /** The alerts that `alert resolve` has accepted. */
   readonly accepted: { id: string; atMs: number }[] = [];
   /** What InfluxDB's lists of names show about each query. */
   readonly schemaProblems: Record<string, object> = {};

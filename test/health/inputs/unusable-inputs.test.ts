@@ -180,7 +180,7 @@ test("a member that was down learns from another one that a loss was accepted", 
   expect([isAccepted(own), own.isSteady, own.cause]).toEqual([true, false, ""]);
 });
 
-test("alert end on a follow-up accepts the loss of its first alert", async () => {
+test("alert resolve on a follow-up accepts the loss of its first alert", async () => {
   const records = new Map();
   const put = async (record) => records.set(record.id, record) && { everywhere: async () => {} };
   const losses = new AcceptedLosses({ list: () => [...records.values()], put }, new VirtualClock());
