@@ -10,6 +10,7 @@ const MAIN_JOBS: readonly string[] = [
   "test/docs/commands.test.ts",
   "test/docs/messages.test.ts",
   "test/docs/pages.test.ts",
+  "test/e2e/builds.test.ts",
   "test/e2e/clients.test.ts",
   "test/e2e/cluster/cluster-alerts-takeover.test.ts",
   "test/e2e/daemon.test.ts",
