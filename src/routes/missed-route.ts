@@ -6,6 +6,7 @@ import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { LevelMatcher, levelNameOf } from "#alertmanager/level-matcher.ts";
 import { type LabelMatcher, labelValue } from "#alertmanager/matchers.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { wakesOf } from "#domain/waking.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { operatorOf } from "#matchers/syntax.ts";
@@ -20,8 +21,15 @@ export interface MissedRoute {
 export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedRoute | undefined {
   const taken = matchRoutes(config.route, labels);
   if (taken.some((route) => pages(config, route))) return undefined;
-  const [closest] = withFailedMatchers(config.route, labels, [])
-    .filter(({ failed, route }) => pages(config, route) && !isForOtherAlert(failed, labels))
+  // The routes in a team's file get only that team's alerts, and then take the place of the others.
+  const team = taken.find((route) => route.team !== undefined)?.team;
+  const all = withFailedMatchers(config.route, labels, []).filter(
+    ({ route }) => route.team === team,
+  );
+  const named = all.flatMap(({ route }) => route.matchers).filter(namesItsAlerts);
+  const [closest] = all
+    .filter(({ route }) => pages(config, route))
+    .filter(({ failed }) => !failed.some((one) => isForOthers(one, named, labels)))
     .sort((a, b) => distanceOf(a.failed) - distanceOf(b.failed));
   if (closest === undefined) return undefined;
   const { receiver } = closest.route;
@@ -39,14 +47,25 @@ export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedR
   return { receiver, reason: `its route needs ${matcher} and the alert has ${actual}` };
 }
 
-/** A route that names another alert explains nothing, unless the name is a misspelling. */
-function isForOtherAlert(failed: readonly LabelMatcher[], labels: Labels): boolean {
-  return failed.some(
-    ({ matcher, name }) =>
-      name === "alertname" &&
-      operatorOf(matcher) === "=" &&
-      nearestName(matcher.value, [labelValue(labels, name)]) === undefined,
-  );
+const namesItsAlerts = ({ matcher, name }: LabelMatcher): boolean =>
+  name === TEAM_LABEL
+    ? operatorOf(matcher).startsWith("=")
+    : name === "alertname" && operatorOf(matcher) === "=";
+
+/**
+ * A route for another alert or team explains nothing, unless the label looks like a mistake: it is
+ * misspelt, or it is missing and has only one possible value.
+ */
+function isForOthers(
+  failed: LabelMatcher,
+  named: readonly LabelMatcher[],
+  labels: Labels,
+): boolean {
+  if (!named.includes(failed)) return false;
+  const [{ value }, actual] = [failed.matcher, labelValue(labels, failed.name)];
+  const rivals = named.filter(({ name }) => name === failed.name);
+  if (actual === "") return rivals.some(({ matcher }) => matcher.value !== value);
+  return rivals.some((one) => one.matches(labels)) || nearestName(value, [actual]) === undefined;
 }
 
 /** A route that differs only in severity is closer than another team's or another service's. */
