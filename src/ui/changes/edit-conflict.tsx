@@ -8,28 +8,38 @@ interface Props {
   /** The diff from their version to the user's. Absent if they have deleted it. */
   readonly lines: readonly string[] | undefined;
   readonly discard: () => void;
-  readonly keep: () => void;
+  /** Absent if the edit cannot be applied to their version. */
+  readonly keep?: () => void;
+  readonly goneText?: string | undefined;
   readonly keepLabel?: string;
 }
 
-export function EditConflict({ discard, keep, keepLabel = "Overwrite", lines, subject }: Props) {
+export function EditConflict(props: Props) {
+  const { discard, goneText, keep, keepLabel = "Overwrite", lines, subject } = props;
+  const text = `Someone else ${lines ? "changed" : "deleted"} this while you were editing.`;
   return (
     <section class="edit-conflict" role="alert" aria-label="Edit conflict">
       <p>
-        <strong>Someone else {lines ? "changed" : "deleted"} this while you were editing.</strong>
-        {lines && " Your version differs from theirs as follows:"}
+        <strong>{lines ? text : (goneText ?? text)}</strong>
       </p>
       {subject && <LastChange {...subject} />}
-      <Changes lines={lines ?? []} />
+      {keep && lines && (
+        <>
+          <p>Your version differs from theirs as follows:</p>
+          <Changes lines={lines} />
+        </>
+      )}
       <p class="go">
         {lines && (
           <button type="button" class="act" onClick={discard}>
             Discard my changes
           </button>
         )}
-        <button type="button" class="act" onClick={keep}>
-          {lines ? keepLabel : "Create it again"}
-        </button>
+        {keep && (
+          <button type="button" class="act" onClick={keep}>
+            {lines ? keepLabel : "Create it again"}
+          </button>
+        )}
       </p>
     </section>
   );

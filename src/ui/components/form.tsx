@@ -78,7 +78,8 @@ export function FormError({ prefix, text }: { prefix: string; text: string }) {
 
 interface FormButtonsProps {
   readonly action: string;
-  readonly disabled: boolean;
+  /** A string says what the user has to do first. */
+  readonly disabled: boolean | string;
   readonly onCancel: () => void;
   /** The command that does the same as the form. */
   readonly command?: string | false;
@@ -87,12 +88,13 @@ interface FormButtonsProps {
 export function FormButtons({ action, disabled, onCancel, command }: FormButtonsProps) {
   return (
     <div class="go">
-      <button type="submit" class="primary" disabled={disabled}>
+      <button type="submit" class="primary" disabled={Boolean(disabled)}>
         {action}
       </button>
       <button type="button" class="link" onClick={onCancel}>
         Cancel
       </button>
+      {typeof disabled === "string" && <span class="pale">{disabled}</span>}
       {command && <code class="cli">{escapeHidden(command)}</code>}
     </div>
   );
@@ -105,6 +107,7 @@ interface DropdownProps {
   readonly value: string | number | undefined;
   readonly onChange: (value: string) => void;
   readonly inputRef?: Ref<HTMLSelectElement>;
+  readonly required?: boolean;
   /** The options. */
   readonly children: ComponentChildren;
 }

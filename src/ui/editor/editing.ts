@@ -1,4 +1,4 @@
-/** Detects changes and edit conflicts in a task, and builds the request that saves it. */
+/** Detects changes in a task, and builds the request that saves it. */
 
 import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import type { CallOptions } from "#api/client.ts";
@@ -33,31 +33,15 @@ export function hasChanged(opened: SavedTask | undefined, { text, vars }: Writte
   return text !== (opened?.script ?? "") || !areSame(vars, opened?.vars ?? {});
 }
 
-/**
- * Decides how to handle the server's current version of the task. `follow`: adopt it, because it
- * does not conflict with local edits. `ask`: both sides changed, so the user must choose. `none`:
- * it is not newer than the base version.
- */
-export function syncActionFor(
-  opened: SavedTask | undefined,
-  now: SavedTask | undefined,
-  written: Written,
-): "none" | "follow" | "ask" {
-  if (opened === undefined || now === undefined) return "none";
-  // A rule file also changes with the tasks of its other rules.
-  const isFileChanged = opened.ruleFile && now.ruleFile && now.script !== opened.script;
-  if (!isFileChanged && !isLater(now.modified, opened.modified)) return "none";
-  const isSame = now.script === opened.script && areSame(now.vars, opened.vars);
-  const areAgreed = !hasChanged(now, written);
-  return isSame || areAgreed || !hasChanged(opened, written) ? "follow" : "ask";
+export interface Draft extends Written {
+  /** Empty for no team. Only a new task can be given one. */
+  readonly team: string | undefined;
 }
 
-/** Compares RFC 3339 timestamps with nanosecond precision, whose trailing zeros may be omitted. */
-function isLater(a: string, b: string): boolean {
-  const whole = (time: string): string =>
-    time.replace(/^([^.Z]*)\.?(\d*)Z$/, (_, to, rest) => to + rest.padEnd(9, "0"));
-  return whole(a) > whole(b);
-}
+/** A script and its variables depend on each other, so they are one property, and never merged. */
+export const fieldsOf = ({ script, vars }: Pick<SavedTask, "script" | "vars">) => ({
+  written: { text: script, vars },
+});
 
 /** Returns the diff from their version to the local one. Lines start with `+`, `-` or a space. */
 export function differences(conflicting: SavedTask, { text, vars }: Written): readonly string[] {

@@ -1,41 +1,49 @@
 /** The task editor: the script or rule file, with its backtest below. */
 
 import type { RefObject } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { SavedRuleFile } from "#api/rule-files.ts";
 import type { Diagnostic } from "#api/scripts.ts";
 import type { Task, Vars } from "#api/tasks.ts";
 import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { EditConflict } from "../changes/edit-conflict.tsx";
-import { ErrorMessage } from "../components/action-runner.tsx";
+import { useForm } from "../changes/use-form.tsx";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { download } from "../components/download.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { linkTo, type Route } from "../components/route.ts";
+import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
+import { useNewTeam } from "../teams/team-field.tsx";
 import { BacktestPanel } from "./backtest/backtest-panel.tsx";
 import { useSavedCount } from "./backtest/context.ts";
 import { warningsOf } from "./backtest/findings.tsx";
 import { type BacktestRequest, fetchTestCase } from "./backtest/use-backtest.ts";
 import { useDiagnostics, useVocabulary, type VetResultWithText } from "./diagnostics.ts";
-import { dropDraft } from "./drafts.ts";
-import { differences, type SavedTask, sourceOf, statusOf } from "./editing.ts";
+import {
+  type Draft,
+  differences,
+  fieldsOf,
+  hasChanged,
+  type SavedTask,
+  sourceOf,
+  statusOf,
+} from "./editing.ts";
 import { EditorHead } from "./editor-head.tsx";
 import { type OpenedForm, openedFormOf } from "./form/opened-form.ts";
 import { PipelineGutter } from "./pipeline-gutter.tsx";
 import { useQueryMarks } from "./query-marks.ts";
 import { QueryPreview } from "./query-preview.tsx";
 import { RuleBar } from "./rule-bar.tsx";
-import { NEW_FILE, ruleFileOf, withRuleFile } from "./rule-file.ts";
-import { SaveForm } from "./save-form.tsx";
+import { NEW_FILE, readRule, ruleFileOf, withRuleFile } from "./rule-file.ts";
+import { type RuleForm, SaveForm } from "./save-form.tsx";
 import { type LineLayout, ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
 import { ScriptAdvisories } from "./script-advisories.tsx";
 import { ScriptRecipients } from "./script-recipients.tsx";
 import { StarterWizard } from "./starter-wizard.tsx";
 import { usePageStyles } from "./styles.ts";
-import { type Editing, useEditing } from "./use-editing.ts";
 import { type LiveBacktest, useLiveBacktest } from "./use-live-backtest.ts";
 import { VarsForm } from "./vars-form.tsx";
 
@@ -59,10 +67,6 @@ export function EditorPage({ route }: { route: Route }) {
   };
   const key = `editor ${asScript} ${id}`;
   const { data: task, loadError, refresh } = usePolled(key, load, EVERY_MS);
-  const reload = (): void => {
-    rebuilt.current = undefined;
-    refresh();
-  };
   useEffect(() => {
     setTitle(id === "" ? "New rule" : escapeHidden(id));
   }, [id]);
@@ -82,8 +86,8 @@ export function EditorPage({ route }: { route: Route }) {
     <Editor
       key={key}
       task={task ?? undefined}
-      refresh={reload}
-      isDeleted={loadError?.status === 404}
+      isGone={loadError?.status === 404}
+      refresh={refresh}
     />
   );
 }
@@ -91,21 +95,42 @@ export function EditorPage({ route }: { route: Route }) {
 const NO_VARS: Vars = {};
 const NO_DIAGNOSTICS: readonly Diagnostic[] = [];
 
-function Editor({
-  task,
-  refresh,
-  isDeleted,
-}: {
-  task: Task | undefined;
-  refresh: () => void;
-  isDeleted: boolean;
-}) {
+interface EditorProps {
+  readonly task: (Task & SavedTask) | undefined;
+  readonly isGone: boolean;
+  readonly refresh: () => void;
+}
+
+function Editor({ task, isGone, refresh }: EditorProps) {
   const script = useRef<ScriptText>(null);
-  const editing = useEditing(task, (text) => script.current?.replace(text));
-  const { opened, text, vars, isChanged, conflicting, team, setTeam } = editing;
+  const editing = useForm<SavedTask, Draft, ReturnType<typeof fieldsOf>>({
+    // The IDs of a rule file's tasks begin with its name.
+    subject: {
+      kind: "task",
+      name: task?.ruleFile ? task.id.replace(/\..*/, ".*") : (task?.id ?? ""),
+    },
+    saved: task,
+    isGone,
+    keptAs: `${task?.ruleFile ? "file" : "script"} ${task?.id ?? ""}`,
+    read: readRule,
+    draftOf: (one) => ({
+      text: one?.script ?? "",
+      vars: one?.vars ?? NO_VARS,
+      team: one && (one.team ?? ""),
+    }),
+    fieldsOf,
+    isEdit: hasChanged,
+    diff: (theirs, mine) => differences(theirs, mine.written),
+  });
+  const { base: opened, draft, change } = editing;
+  const [ownTeam] = useNewTeam();
+  const { text, vars, team = ownTeam } = draft;
+  const setTeam = (chosen: string): void => change({ team: chosen });
+  useLayoutEffect(() => script.current?.replace(text), [opened]);
+  const conflict = editing.conflictOf(fieldsOf({ script: text, vars }));
   const [proposed, setProposed] = useState("");
   const [isSaving, setSaving] = useState(false);
-  const [errorText, setErrorText] = useState("");
+  const { errorText, runAction } = useActionRunner(refresh);
   const [ruleId, setRuleId] = useState(task?.id ?? "");
   const [form, setForm] = useState<OpenedForm>();
   const file = opened?.ruleFile?.name ?? NEW_FILE;
@@ -121,15 +146,10 @@ function Editor({
   const diagnostics = vetResult?.faults ?? NO_DIAGNOSTICS;
   const now = useLiveBacktest(editing, vetResult, script, proposed);
   const { backtest, choice, exact, node } = now;
-  const hasChanged = opened !== undefined && isChanged;
+  const isChanged = opened !== undefined && hasChanged(opened, draft);
   const saved = useMemo(() => savedScriptOf(opened, rule?.id), [opened, rule?.id]);
-  const before = useSavedCount({ saved, choice, backtest, node, hasChanged });
+  const before = useSavedCount({ saved, choice, backtest, node, hasChanged: isChanged });
 
-  const runAction = (work: () => Promise<void>): void =>
-    void work().then(
-      () => setErrorText(""),
-      (error: ApiError) => setErrorText(error.message),
-    );
   const [diagnostic] = diagnostics;
   const save = (): void => {
     if (diagnostic === undefined) setSaving(true);
@@ -139,46 +159,36 @@ function Editor({
   return (
     <section class="editor">
       <EditorHead
-        {...{ opened, diagnostics, save }}
+        {...{ diagnostics, save }}
+        opened={opened && task}
         isSaving={isSaving || form !== undefined}
-        hasChanged={hasChanged}
+        hasChanged={isChanged}
         isEmpty={text.trim() === ""}
         onFormat={
           rules
             ? undefined
-            : () => runAction(async () => replaceWith(script.current, await formatted(text)))
+            : () =>
+                runAction("Could not format the script", async () =>
+                  script.current?.replace(await formatted(text)),
+                )
         }
         onDownload={rules && (() => download(`${file}.yml`, text))}
         onForm={expressible && form === undefined ? () => setForm(expressible) : undefined}
         onCase={
           exact === undefined || now.backtestRequest === undefined
             ? undefined
-            : () => runAction(() => saveCase(now.backtestRequest, vetResult?.script))
+            : () =>
+                runAction("Could not create the test", () =>
+                  saveCase(now.backtestRequest, vetResult?.script),
+                )
         }
       />
       <ErrorMessage text={errorText} />
-      {isDeleted && (
-        <ErrorMessage text="Someone else deleted this rule. Copy your text if you still need it." />
-      )}
-      {conflicting !== undefined && (
-        <EditConflict
-          // The IDs of a rule file's tasks begin with its name.
-          subject={{
-            kind: "task",
-            name: conflicting.ruleFile ? conflicting.id.replace(/\..*/, ".*") : conflicting.id,
-          }}
-          lines={differences(conflicting, editing)}
-          discard={editing.adoptSavedVersion}
-          keep={editing.keepMine}
-          keepLabel="Keep my changes"
-        />
-      )}
+      {conflict && <EditConflict {...conflict} keepLabel="Keep my changes" />}
       {isSaving && (
         <SaveForm
-          {...{ team, setTeam }}
-          written={{ text, vars }}
-          saved={opened}
-          proposed={proposed}
+          {...{ task, team, setTeam, proposed }}
+          form={editing}
           declaresDbrp={(vetResult?.dbrps.length ?? 0) > 0}
           source={sourceOf(backtest.report)}
           summary={
@@ -186,17 +196,9 @@ function Editor({
               ? "This script has not been backtested yet."
               : `${choice.words} this rule would have fired ${pluralize(exact, "time")}.${warningsOf(now.alert)}`
           }
-          onClose={() => setSaving(false)}
-          onConflict={refresh}
-          onRulesSaved={(id) => {
-            dropDraft(task?.id ?? "");
-            location.hash = linkTo("task", { id });
-          }}
-          onSaved={(task) => {
+          onClose={() => {
             setSaving(false);
-            editing.saved(task);
-            if (opened === undefined) location.hash = linkTo("task", { id: task.id });
-            else refresh();
+            refresh();
           }}
         />
       )}
@@ -220,7 +222,11 @@ function Editor({
           onSelect={({ id }) => setRuleId(id)}
         />
       )}
-      <VarsForm declared={vetResult?.vars ?? NO_VARS} given={vars} onChange={editing.setVars} />
+      <VarsForm
+        declared={vetResult?.vars ?? NO_VARS}
+        given={vars}
+        onChange={(given) => change({ vars: given })}
+      />
       <Work
         {...{ editing, now, script, vetResult }}
         isLocked={form !== undefined}
@@ -241,7 +247,7 @@ function Editor({
         <BacktestPanel
           type={vetResult.type === "batch" ? "batch" : "stream"}
           {...{ backtest, exact, alert: now.alert, outcome: now.outcome }}
-          before={hasChanged ? before : undefined}
+          before={isChanged ? before : undefined}
           status={statusOf(diagnostic, backtest.isRunning && !backtest.isEstimate, now.alert)}
           task={opened?.id ?? ""}
           onChoose={now.setChoice}
@@ -261,7 +267,7 @@ function Editor({
 }
 
 interface WorkProps {
-  readonly editing: Editing;
+  readonly editing: RuleForm;
   readonly now: LiveBacktest;
   readonly script: RefObject<ScriptText | null>;
   readonly vetResult: VetResultWithText | undefined;
@@ -276,7 +282,7 @@ function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
   const words = useVocabulary();
   const marks = useQueryMarks(vetResult);
   const [layout, setLayout] = useState<LineLayout>();
-  const { text, opened } = editing;
+  const [{ text }, opened] = [editing.draft, editing.base];
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keys
     <section class="work" aria-label="Script and pipeline" tabIndex={0} inert={isLocked}>
@@ -290,7 +296,7 @@ function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
           script.current = ready;
         }}
         onChange={(written) => {
-          editing.setText(written.text);
+          editing.change({ text: written.text });
           now.setNumbers(written.numbers);
         }}
       />
@@ -308,10 +314,6 @@ function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
 
 async function formatted(script: string): Promise<string> {
   return (await call("POST /scripts/format", { body: { script } })).script;
-}
-
-function replaceWith(script: ScriptText | null, text: string): void {
-  if (script !== null) script.replace(text);
 }
 
 /** The saved version of what is backtested: the task, or that of the selected rule. */

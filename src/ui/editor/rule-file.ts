@@ -29,6 +29,15 @@ export async function ruleFileOf(
   }
 }
 
+/** Fetches the current version of what was opened: a task, or its rule file. */
+export async function readRule({
+  id,
+  ruleFile,
+}: Pick<SavedTask, "id" | "ruleFile">): Promise<SavedTask> {
+  const task = await call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" } });
+  return withRuleFile(task, ruleFile && (await ruleFileOf(task)));
+}
+
 interface FileChoices {
   readonly name: string;
   readonly team: string;
@@ -44,7 +53,7 @@ export async function saveRuleFile(
 ): Promise<string> {
   const { faults, rules } = await call("POST /rule-files/vet", { body: { name, text } });
   if (faults[0] !== undefined) throw new ApiError(400, faults[0].message);
-  const old = saved === undefined ? [] : await unchangedTasksOf(saved);
+  const old = saved === undefined ? [] : (saved.ruleFile?.tasks ?? [saved]);
   const body: DesiredState = {
     ...(team !== "" && { team }),
     definitions: rules.map(({ id, script }) => {
@@ -63,7 +72,8 @@ export async function saveRuleFile(
   if (other !== undefined)
     throw new ApiError(400, `task ${other.name} already exists; rename the rule or the file`);
   // The plan's tag is that of the versions that were opened only if they are still unchanged.
-  if (saved !== undefined) await unchangedTasksOf(saved);
+  if (saved !== undefined && (await readRule(saved)).script !== saved.script)
+    throw new ApiError(409, "someone else changed this rule");
   const { changes, warnings } = await call("POST /definitions/apply", {
     body,
     headers: ifUnchanged(plan),
@@ -74,12 +84,4 @@ export async function saveRuleFile(
   const isDeleted = changes.some(({ change, name }) => change === "delete" && name === saved?.id);
   const changed = changes.find(({ change }) => change !== "delete")?.name;
   return changed ?? (saved === undefined || isDeleted ? (rules[0]?.id ?? "") : saved.id);
-}
-
-/** Rejects with status 409 if someone else has changed what was opened. */
-async function unchangedTasksOf({ id, ruleFile, script }: SavedTask) {
-  const task = await call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" } });
-  const now = withRuleFile(task, ruleFile && (await ruleFileOf(task)));
-  if (now.script !== script) throw new ApiError(409, "someone else changed this rule");
-  return now.ruleFile?.tasks ?? [task];
 }

@@ -5,25 +5,29 @@
 
 import { useRef, useState } from "preact/hooks";
 import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { Changes } from "../changes/diff.tsx";
+import type { useForm } from "../changes/use-form.tsx";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { InputField, RadioGroup } from "../components/form.tsx";
+import { linkTo } from "../components/route.ts";
 import { saveTaskForTeam } from "../teams/apply.ts";
 import { TeamField } from "../teams/team-field.tsx";
-import { differences, type SavedTask, saveRequest, type Written } from "./editing.ts";
+import { type Draft, differences, fieldsOf, type SavedTask, saveRequest } from "./editing.ts";
 import type { TeamChoice } from "./notification-fields.tsx";
-import { NEW_FILE, saveRuleFile } from "./rule-file.ts";
+import { NEW_FILE, readRule, saveRuleFile } from "./rule-file.ts";
 
 const MEMBERS_MS = 10_000;
 
+export type RuleForm = ReturnType<typeof useForm<SavedTask, Draft, ReturnType<typeof fieldsOf>>>;
+
 interface Props extends TeamChoice {
-  readonly written: Written;
-  /** The base version. Undefined for a new task. */
-  readonly saved: SavedTask | undefined;
+  readonly form: RuleForm;
+  /** The server's version as last polled. */
+  readonly task: SavedTask | undefined;
   readonly proposed: string;
   /** The script declares a dbrp, so the form does not need to ask for one. */
   readonly declaresDbrp: boolean;
@@ -31,36 +35,23 @@ interface Props extends TeamChoice {
   readonly source: string;
   /** A one-sentence summary of the backtest. */
   readonly summary: string;
-  readonly onSaved: (task: SavedTask) => void;
-  /** Called instead of `onSaved` for a rule file, with the ID of one of its tasks. */
-  readonly onRulesSaved: (id: string) => void;
-  /** Called if the save is rejected because someone else changed the task. */
-  readonly onConflict: () => void;
   readonly onClose: () => void;
 }
 
 export function SaveForm(props: Props) {
-  const {
-    written,
-    team,
-    saved,
-    declaresDbrp: isPlaced,
-    summary: verdict,
-    onSaved,
-    onConflict,
-    onClose,
-  } = props;
+  const { form, task, team, declaresDbrp: isPlaced, summary: verdict, onClose } = props;
+  const { base: saved, draft: written } = form;
   const isRuleFile = isRuleFileText(written.text);
   const [id, setId] = useState(
-    isRuleFile ? (saved?.ruleFile?.name ?? NEW_FILE) : (saved?.id ?? props.proposed),
+    isRuleFile ? (task?.ruleFile?.name ?? NEW_FILE) : (task?.id ?? props.proposed),
   );
   const [source, setSource] = useState(props.source);
-  // Until the user chooses, the checkbox follows the base version, which can change meanwhile.
-  const [runs = saved === undefined || isRuleFile || saved.status === "enabled", setRuns] =
-    useState<boolean>();
+  // Until the user chooses, the status is the server's, which can change meanwhile.
+  const [chosen, setRuns] = useState<boolean>();
+  const runsIn = (one: SavedTask | undefined): boolean =>
+    chosen ?? (saved === undefined || isRuleFile || one?.status === "enabled");
   const [isShared, setShared] = useState(saved === undefined || saved.cluster === true);
-  const [errorText, setErrorText] = useState("");
-  const form = useRef<HTMLFormElement>(null);
+  const element = useRef<HTMLFormElement>(null);
   useRestoreFocus();
   const cluster = usePolled("cluster", (signal) => call("GET /cluster", { signal }), MEMBERS_MS);
   const canEditAll = useCanEdit();
@@ -68,44 +59,33 @@ export function SaveForm(props: Props) {
   // Rules and the tasks of a team always run on the cluster.
   const hasOthers = team === "" && !isRuleFile && (cluster.data?.members.length ?? 1) > 1;
   // Focus the ID field or the submit button, so that Ctrl+S can be followed by Enter.
-  useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field, .primary"));
-  const save = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    const choices = {
-      id,
-      runs,
-      source: isPlaced ? "" : source,
-      isShared: hasOthers ? isShared : undefined,
-    };
-    const request = saveRequest(saved, written, choices);
-    try {
-      if (isRuleFile)
-        return props.onRulesSaved(
-          await saveRuleFile(written.text, saved, { name: id, team, runs }),
-        );
-      const key = saved === undefined ? "POST /tasks" : "PATCH /tasks/:id";
-      const { modified, status, dbrps, cluster } = await (isDirect
-        ? call(key, request)
-        : saveTaskForTeam(team, id, request.body, saved?.modified));
-      // The response contains the reformatted script, so keep the text as it was typed.
-      const known = { modified, status, dbrps, ...(cluster === undefined ? {} : { cluster }) };
-      const { text: script, vars } = written;
-      onSaved({ id, "template-id": saved?.["template-id"] ?? "", script, vars, ...known });
-    } catch (error) {
-      const { status, message } = error as ApiError;
-      const isConflict = (status === 409 || status === 412) && saved !== undefined;
-      if (isConflict) onConflict();
-      setErrorText(
-        isConflict ? "Not saved: someone else changed this rule. See the conflict above." : message,
-      );
+  useInitialFocus(() => element.current?.querySelector<HTMLElement>("input.field, .primary"));
+  const wanted = fieldsOf({ script: written.text, vars: written.vars });
+  const { submit } = form.saving(wanted, async ({ written: merged }, _headers, current) => {
+    const runs = runsIn(current);
+    let shown = id;
+    if (isRuleFile) shown = await saveRuleFile(merged.text, current, { name: id, team, runs });
+    else {
+      const request = saveRequest(current, merged, {
+        id,
+        runs,
+        source: isPlaced ? "" : source,
+        isShared: hasOthers ? isShared : undefined,
+      });
+      await (isDirect
+        ? call(current ? "PATCH /tasks/:id" : "POST /tasks", request)
+        : saveTaskForTeam(team, id, request.body, current?.modified));
     }
-  };
+    form.adopt(await readRule({ id: shown }));
+    onClose();
+    if (isRuleFile || !current) location.hash = linkTo("task", { id: shown });
+  });
   return (
     <form
-      ref={form}
+      ref={element}
       class="save"
       aria-label="Save"
-      onSubmit={save}
+      onSubmit={submit}
       onKeyDown={({ key }) => key === "Escape" && onClose()}
     >
       {saved === undefined ? (
@@ -131,11 +111,11 @@ export function SaveForm(props: Props) {
       )}
       {hasOthers && saved?.cluster !== true && <Members isShared={isShared} onChange={setShared} />}
       <p class="aside">{verdict}</p>
-      <ErrorMessage text={errorText} />
+      <ErrorMessage text={form.errorText} />
       <div class="go">
         {(saved === undefined || !isRuleFile) && (
           <label class="check">
-            <input type="checkbox" checked={runs} onChange={() => setRuns(!runs)} />
+            <input type="checkbox" checked={runsIn(task)} onChange={() => setRuns(!runsIn(task))} />
             Enabled
           </label>
         )}

@@ -247,6 +247,9 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
         >
           {opened ? "Update rule" : isScript ? "Generate script" : "Generate rule"}
         </button>
+        {values.measurement === "" && (
+          <span class="pale">Enter a {isProm ? "metric" : "measurement"} first.</span>
+        )}
         {opened && (
           <button type="button" class="act" onClick={onCancel}>
             Cancel

@@ -18,8 +18,8 @@ import {
   useBacktest,
 } from "./backtest/use-backtest.ts";
 import type { VetResultWithText } from "./diagnostics.ts";
+import type { RuleForm } from "./save-form.tsx";
 import type { ScriptText } from "./script/script-editor.tsx";
-import type { Editing } from "./use-editing.ts";
 
 export interface LiveBacktest {
   readonly backtest: BacktestState & BacktestControls;
@@ -42,7 +42,7 @@ export interface LiveBacktest {
 const NO_NUMBERS: ReadonlyMap<string, number> = new Map();
 
 export function useLiveBacktest(
-  { text, vars, opened, setVars }: Editing,
+  { base: opened, change, draft: { text, vars } }: RuleForm,
   vetResult: VetResultWithText | undefined,
   script: RefObject<ScriptText | null>,
   proposed: string,
@@ -92,7 +92,7 @@ export function useLiveBacktest(
     }
     setNumbers((known) => new Map(known).set(name, value));
     const type = vars[given]?.type ?? vetResult?.vars[given]?.type ?? "float";
-    setVars({ ...vars, [given]: { type, value, description: "" } });
+    change({ vars: { ...vars, [given]: { type, value, description: "" } } });
   };
   const isExact = !backtest.isEstimate && isNewest && numbers.size === 0 && original !== undefined;
   return {

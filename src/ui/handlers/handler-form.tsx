@@ -76,6 +76,8 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
   );
   const { topic, ...wanted } = "errorText" in definition ? draft : definition;
   const { conflict, submit } = saving(wanted, async (merged, headers, current) => {
+    if (kind === undefined)
+      throw new Error(`this server has no handlers of the kind ${draft.kind}`);
     if ("errorText" in definition) throw new Error(definition.errorText);
     const [params, body] = [
       { topic, id: from.id },
@@ -88,7 +90,7 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
     onDone(isTested.current ? body : undefined);
   });
   // The options cannot be parsed until the kind's schema has loaded.
-  const isIncomplete = kind === undefined || draft.topic.trim() === "";
+  const isLoading = kinds.length === 0;
   return (
     <form
       class="silence handler"
@@ -127,16 +129,16 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
       {conflict}
       <FormError prefix="Could not save the handler" text={saveError || errorText} />
       <div class="go">
-        <button type="submit" class="primary" disabled={isIncomplete}>
+        <button type="submit" class="primary" disabled={isLoading}>
           {isNew ? "Create handler" : "Save"}
         </button>
-        <button type="submit" class="act" name="test" disabled={isIncomplete}>
+        <button type="submit" class="act" name="test" disabled={isLoading}>
           {isNew ? "Create and test" : "Save and test"}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel
         </button>
-        {!isIncomplete && !("errorText" in definition) && (
+        {kind && draft.topic.trim() !== "" && !("errorText" in definition) && (
           <code class="cli">{escapeHidden(handlerCommand(definition))}</code>
         )}
       </div>
@@ -168,6 +170,7 @@ function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps
     <>
       <Dropdown
         label="Kind"
+        required
         class="why by"
         value={draft.kind}
         onChange={(value) => change({ kind: value })}
@@ -188,6 +191,7 @@ function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps
         <>
           <InputField
             label="Topic"
+            required
             class="why by"
             value={draft.topic}
             placeholder="topic"

@@ -86,10 +86,7 @@ export function ServiceForm({ name, elementName, onClose, isInDialog = false }: 
     setSaved({ failed, unreached, test: await testService(stored) });
     return stored;
   });
-  // The credentials are what a new user has to enter.
-  const settings = (element === undefined ? [] : settingsOf(element)).toSorted(
-    (a, b) => Number(b.isSecret) - Number(a.isSecret),
-  );
+  const settings = element === undefined ? [] : settingsOf(element);
   const fields = (some: readonly Setting[]) => (
     <div class="options">
       {some.map((setting) => (

@@ -31,13 +31,24 @@ export async function loadService(name: string, element?: string): Promise<Confi
   return found.find(({ isOn }) => isOn) ?? first;
 }
 
+/** The credentials and then the address come first, because a new user has to enter them. */
 export function settingsOf({ options, redacted }: ConfigElement): readonly Setting[] {
+  const first = [
+    ...("password" in options ? ["username"] : []),
+    ...redacted,
+    "url",
+    "host",
+    "topic",
+  ];
+  const rankOf = ({ name }: Setting): number =>
+    first.includes(name) ? first.indexOf(name) : first.length;
   return Object.entries(options)
     .filter(([name]) => name !== "enabled")
     .map(([name, value]) => {
       const isSecret = redacted.includes(name);
       return { name, value, isSecret, takes: isSecret ? "text" : takesOf(value) };
-    });
+    })
+    .sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 function takesOf(value: unknown): Setting["takes"] {

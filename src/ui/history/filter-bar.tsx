@@ -85,6 +85,11 @@ export function HistoryFilterBar({ route, span, now }: Props) {
           {moment("to", span.to?.(now) ?? now)}
         </div>
       )}
+      {isOther && span.to === undefined && route.query.get("to") && (
+        <p class="failure filter-hint" role="status">
+          The end must be after the start. The history is shown until now.
+        </p>
+      )}
       <FilterHint filter={typed} />
     </search>
   );

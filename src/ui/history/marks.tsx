@@ -145,7 +145,7 @@ function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
       <FormError prefix="Could not create the mark" text={errorText} />
       <FormButtons
         action="Create mark"
-        disabled={isEmpty}
+        disabled={isEmpty && "Enter a description."}
         onCancel={onCancel}
         command={
           !isEmpty && `kapacitor alert mark ${shellWord(text)} -at ${new Date(at).toISOString()}`

@@ -16,12 +16,14 @@ export function Note({ add }: { add: (text: string, onSaved: () => void) => void
       <input
         class="field"
         aria-label="Note"
+        required
+        pattern=".*\S.*"
         placeholder="Add a note"
         value={text}
         maxLength={LENGTH_MAX}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
-      <button type="submit" class="act" disabled={text.trim() === ""}>
+      <button type="submit" class="act">
         Add
       </button>
     </form>

@@ -2,12 +2,12 @@
 
 import type { NoisyRule, RuleChange } from "#api/oncall-report.ts";
 import { call } from "../api/api.ts";
+import { proposeEdit } from "../changes/use-form.tsx";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { formatCount, formatTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { PermittedToEdit } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
-import { keepDraft } from "../editor/drafts.ts";
 
 /** With more alerts than this, the ticks are scaled down. */
 const TICKS_MAX = 100;
@@ -105,7 +105,7 @@ async function openWith(id: string, edit: RuleChange["edit"]): Promise<void> {
   const { script, vars } = opened;
   if (edit !== null) {
     const text = script.slice(0, edit.from) + edit.text + script.slice(edit.to);
-    keepDraft(id, { text, vars, opened });
+    proposeEdit(`script ${id}`, opened, { text, vars, team: opened.team ?? "" });
   }
-  location.hash = linkTo("editor", { id });
+  location.hash = linkTo("editor", { id, ...(edit && { as: "script" }) });
 }

@@ -57,6 +57,9 @@ export function ContactMethods(props: ContactMethodsProps) {
         ))}
       </ul>
       <FieldError validationError={validationError} of={["ways"]} />
+      {canEdit && ways.length > 0 && props.whyNoTest && (
+        <p class="aside lonely">{props.whyNoTest}.</p>
+      )}
       {canEdit && kinds.length > 0 && <Add {...{ kinds, add }} hasMethods={ways.length > 0} />}
     </>
   );

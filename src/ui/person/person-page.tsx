@@ -181,7 +181,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     test: (method: Draft["ways"][number]) => tests.send(method, draft.ways.indexOf(method)),
   };
   const saveButton = (
-    <button type="submit" class="primary" disabled={draft.id === "" || !isChanged || form.isBusy}>
+    <button type="submit" class="primary" disabled={!isChanged || form.isBusy}>
       Save
     </button>
   );
@@ -252,6 +252,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
           {base === undefined && (
             <InputField
               label="ID"
+              required
               value={draft.id}
               onChange={(value) => change({ id: value.trim() })}
             />

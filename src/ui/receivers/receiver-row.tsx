@@ -47,8 +47,8 @@ export function ReceiverRow({ receiver, editing }: Props) {
             Edit<span class="unseen"> {escapeHidden(shown)}</span>
           </a>
         )}
-        {canEdit && (
-          <button type="button" class="act" disabled={integrations.length === 0} onClick={test}>
+        {canEdit && integrations.length > 0 && (
+          <button type="button" class="act" onClick={test}>
             Send test<span class="unseen"> to {escapeHidden(shown)}</span>
           </button>
         )}

@@ -123,7 +123,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
       <FormError prefix="Could not start the recording" text={errorText} />
       <FormButtons
         action="Start recording"
-        disabled={isEmpty}
+        disabled={isEmpty && "Select a task, or enter a query."}
         onCancel={onCancel}
         command={!isEmpty && command}
       />

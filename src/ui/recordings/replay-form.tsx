@@ -61,7 +61,7 @@ export function ReplayForm({ recording, tasks, onDone, onCancel }: Props) {
       </p>
       <FormButtons
         action="Start replay"
-        disabled={task === ""}
+        disabled={task === "" && "No task can replay this recording."}
         onCancel={onCancel}
         command={task !== "" && (isOld ? `${command} -rec-time` : command)}
       />

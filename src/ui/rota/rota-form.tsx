@@ -171,10 +171,14 @@ function Order({ draft, change, people, validationError }: Props) {
           New person
         </a>
       )}
-      <FieldError
-        validationError={validationError && { ...validationError, at: undefined }}
-        of={["people"]}
-      />
+      {draft.people.length === 0 ? (
+        <span class="pale">Add at least one participant.</span>
+      ) : (
+        <FieldError
+          validationError={validationError && { ...validationError, at: undefined }}
+          of={["people"]}
+        />
+      )}
     </div>
   );
 }

@@ -135,7 +135,6 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
     form.change(edited(draft, more));
   };
   const isChanged = JSON.stringify(definition) !== JSON.stringify(base);
-  const isIncomplete = definition.id === "" || definition.people.length === 0;
   const id = base?.id ?? "";
   return (
     <form onSubmit={submit}>
@@ -145,6 +144,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
             <h1>New rota</h1>
             <InputField
               label="ID"
+              required
               class="id-field"
               value={draft.id}
               placeholder="storage"
@@ -191,7 +191,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
             <button
               type="submit"
               class="primary"
-              disabled={isIncomplete || !isChanged || form.isBusy}
+              disabled={draft.people.length === 0 || !isChanged || form.isBusy}
             >
               Save
             </button>
@@ -218,7 +218,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
       {id !== "" && (canEditAll || isResponder) && (
         <Subscription rota={id} person={canEditAll ? undefined : userName} />
       )}
-      {canEdit && !isIncomplete && (
+      {canEdit && definition.id !== "" && definition.people.length > 0 && (
         <>
           <h2 class="part">YAML</h2>
           <Command text={yamlText(definition)} />

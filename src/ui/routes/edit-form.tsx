@@ -1,10 +1,12 @@
-/** The frame of the route and receiver forms. It previews an edit, saves it, and reports a conflict. */
+/** The frame of the route and receiver forms. It previews an edit, and saves it. */
 
-import type { ComponentChildren } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { type ComponentChildren, createContext } from "preact";
+import { useContext, useLayoutEffect, useRef } from "preact/hooks";
 import type { RouteEdit, RouteFile, RoutePreview } from "#api/route-editor.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { useDebounced } from "../api/debounced.ts";
+import { EditConflict } from "../changes/edit-conflict.tsx";
+import { useForm } from "../changes/use-form.tsx";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { pluralize } from "../components/format.ts";
@@ -13,18 +15,43 @@ import { EffectList } from "./effect-list.tsx";
 import { rebase } from "./rebase.ts";
 
 const MOVES_SHOWN = 10;
-const CONFLICT = "Someone else has changed the same setting, so nothing was saved.";
 
 export interface EditSession {
   readonly team: string;
-  /** The file as it was when the form opened, to which the edit refers. */
+  /** The file as it was when the form opened. */
   readonly file: RouteFile;
   readonly setBusy: (isBusy: boolean) => void;
   readonly close: () => void;
 }
 
+/** The file as last polled. */
+export const CurrentFile = createContext<RouteFile | undefined>(undefined);
+
+/**
+ * A form's edit refers to its `base`. That follows the server only with `has`, which says whether a
+ * file still has what is edited. A confirmation stays with the version that its user has seen.
+ */
+export function useRouteForm<Draft extends object>(
+  { file, team }: EditSession,
+  has?: (file: RouteFile) => boolean,
+) {
+  const polled = useContext(CurrentFile) ?? file;
+  const form = useForm({
+    saved: has?.(polled) ? polled : file,
+    isGone: has?.(polled) === false,
+    read: () => call("GET /alerts/routes/file", { query: { team: team || undefined } }),
+    draftOf: (): Partial<Draft> => ({}),
+    fieldsOf: (one): object => one,
+    merge: (base, edit, now) => rebase(edit as RouteEdit, base, now),
+    diff: () => [],
+  });
+  return { ...form, base: form.base ?? file };
+}
+
 interface Props {
   readonly session: EditSession;
+  /** Absent for a confirmation. */
+  readonly form?: ReturnType<typeof useRouteForm<object>>;
   readonly title: string;
   readonly edit: RouteEdit;
   /** Undefined if no alert can move. */
@@ -38,61 +65,55 @@ const withoutPosition = (message: string): string =>
   message.replace(/^[^: ]+:[\d,]+: (\S+\](: |\.)|route\.)?/, "");
 
 export function EditForm({
-  session: { team, file, close, setBusy },
+  session,
   title,
   edit,
   previewed,
   verb = "Save",
   children,
+  ...given
 }: Props) {
-  const form = useRef<HTMLFormElement>(null);
+  const { team, close, setBusy } = session;
+  const confirmation = useRouteForm(session);
+  const { base, change, errorText, isBusy, readCurrent, saving } = given.form ?? confirmation;
+  const element = useRef<HTMLFormElement>(null);
   useRestoreFocus();
-  useInitialFocus(() => form.current?.querySelector<HTMLElement>(".field, .link"));
-  const bodyOf = async (given: RouteEdit) => {
-    const now = await call("GET /alerts/routes/file", { query: { team: team || undefined } });
-    const rebased = rebase(given, file, now);
-    if (rebased === undefined) throw new Error(CONFLICT);
-    return { ...(team && { team }), revision: now.revision ?? "", edit: rebased };
-  };
-  const preview = useDebounced(previewed, async (one, signal) =>
-    call("POST /alerts/routes/preview", { body: await bodyOf(one), signal }),
-  );
-  const [saveError, setSaveError] = useState<ApiError>();
-  const [isSaving, setSaving] = useState(false);
-  const save = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    setSaving(true);
-    setBusy(true);
-    try {
-      await call("PATCH /alerts/routes/file", { body: await bodyOf(edit) });
-      close();
-    } catch (error) {
-      setSaveError(error as ApiError);
-      setSaving(false);
-      setBusy(false);
-    }
-  };
-  const error = saveError ?? preview.error;
-  const isConflict = error?.message === CONFLICT;
+  useInitialFocus(() => element.current?.querySelector<HTMLElement>(".field, .link"));
+  useLayoutEffect(() => setBusy(isBusy), [isBusy]);
+  const bodyOf = (one: object, now: RouteFile | undefined) => ({
+    ...(team && { team }),
+    revision: now?.revision ?? "",
+    edit: one as RouteEdit,
+  });
+  const preview = useDebounced(previewed, async (one, signal) => {
+    const now = await readCurrent();
+    const rebased = now && rebase(one, base, now);
+    return rebased && call("POST /alerts/routes/preview", { body: bodyOf(rebased, now), signal });
+  });
+  const { conflict, submit } = saving(edit, async (rebased, _headers, now) => {
+    await call("PATCH /alerts/routes/file", { body: bodyOf(rebased, now) });
+    close();
+  });
   return (
     <form
       class="route-form"
       aria-label={title}
-      ref={form}
-      onSubmit={save}
-      onInput={() => setSaveError(undefined)}
+      ref={element}
+      onSubmit={submit}
+      onInput={() => change()}
       onKeyDown={({ key }) => key === "Escape" && close()}
     >
       <h2>{escapeHidden(title)}</h2>
       {children}
       <div role="status">{preview.data && <Moves {...preview.data} />}</div>
-      <ErrorMessage text={withoutPosition(error?.message ?? "")} />
+      {conflict && <EditConflict subject={{ kind: "alertmanager" }} lines={[]} discard={close} />}
+      <ErrorMessage text={withoutPosition(errorText || (preview.error?.message ?? ""))} />
       <div class="go">
-        <button type="submit" class="primary" disabled={isSaving || isConflict || preview.isStale}>
+        <button type="submit" class="primary" disabled={isBusy || preview.isStale}>
           {verb}
         </button>
         <button type="button" class="link" onClick={close}>
-          {isConflict ? "Show the current routes" : "Cancel"}
+          Cancel
         </button>
       </div>
     </form>

@@ -1,11 +1,11 @@
 /** The form for a new receiver, or for one integration of a receiver. */
 
 import { useEffect, useState } from "preact/hooks";
-import type { FileIntegration, IntegrationForm, RouteEdit } from "#api/route-editor.ts";
+import type { FileIntegration, IntegrationForm, RouteEdit, RouteFile } from "#api/route-editor.ts";
 import { useKept } from "../components/use-kept.ts";
 import { type Kind, loadKinds } from "../handlers/kinds.ts";
 import { ServiceNotice } from "../handlers/service-notice.tsx";
-import { changesOf, EditForm, type EditSession } from "./edit-form.tsx";
+import { changesOf, EditForm, type EditSession, useRouteForm } from "./edit-form.tsx";
 import { FlagField, SelectField, TextField } from "./fields.tsx";
 import { AddStep, StepsField, stepsText } from "./steps-field.tsx";
 
@@ -26,11 +26,20 @@ function defaultsOf({ fields, type }: IntegrationForm, [rota = ""]: readonly str
   return { ...(type === "rota" && { rota, next: "15m" }), ...Object.fromEntries(flags) };
 }
 
-export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
-  const { forms, routes } = session.file;
+export function ReceiverForm({ session, rotas, receiver, integration: opened }: Props) {
+  const integrationIn = ({ receivers }: RouteFile): FileIntegration | undefined =>
+    receivers
+      .find((one) => one.name === receiver)
+      ?.integrations.find(({ index, type }) => type === opened?.type && index === opened.index);
+  const editing = useRouteForm<{ type: string; typed: Values }>(
+    session,
+    (one) => opened === undefined || integrationIn(one) !== undefined,
+  );
+  const { base: file, change, draft } = editing;
+  const [{ forms, routes }, integration] = [file, integrationIn(file)];
   const [name, setName, forgetName] = useKept(`receiver name ${session.team}`, "");
-  const [type, setType] = useState(integration?.type ?? (rotas.length > 0 ? "rota" : "slack"));
-  const [typed, setTyped] = useState<Values>({});
+  const { type = integration?.type ?? (rotas.length > 0 ? "rota" : "slack"), typed = {} } = draft;
+  const setTyped = (more: Values): void => change({ typed: { ...typed, ...more } });
   const form = forms.find((one) => one.type === type);
   const values = { ...(integration?.values ?? (form && defaultsOf(form, rotas))), ...typed };
   const target = {
@@ -43,7 +52,7 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
     : { ...target, action: receiver === undefined ? "add-receiver" : "add-integration" };
   const { next = "", rota = "", steps } = values;
   const addStep = (): void =>
-    setTyped({ ...typed, rota: "", next: "", steps: stepsText([{ rota, next }, {}]) });
+    setTyped({ rota: "", next: "", steps: stepsText([{ rota, next }, {}]) });
   const isFirst = routes.length === 0;
   // Without an address, the preview would only report that it is missing.
   const hasAddress = rota || type.startsWith("service:") || Object.keys(typed).length > 0;
@@ -53,7 +62,7 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
   const configured = new Set([
     "rota",
     ...kinds.flatMap(({ isOn, name }) => (isOn ? `service:${name}` : [])),
-    ...session.file.receivers.flatMap(({ integrations }) => integrations.map((one) => one.type)),
+    ...file.receivers.flatMap(({ integrations }) => integrations.map((one) => one.type)),
   ]);
   const types = forms
     .toSorted((a, b) => Number(configured.has(b.type)) - Number(configured.has(a.type)))
@@ -61,6 +70,7 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
   return (
     <EditForm
       edit={edit}
+      form={editing}
       session={{
         ...session,
         close() {
@@ -90,10 +100,7 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
             label="Type"
             value={type}
             options={receiver === undefined ? [...types, ["", "None (discards alerts)"]] : types}
-            onChange={(chosen) => {
-              setType(chosen);
-              setTyped({});
-            }}
+            onChange={(chosen) => change({ type: chosen, typed: {} })}
           />
         )}
         {form?.fields.map((field) => {
@@ -106,7 +113,7 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
               {...{ field, rotas }}
               isNew={integration === undefined}
               value={values[key] ?? ""}
-              onChange={(value) => setTyped((known) => ({ ...known, [key]: value }))}
+              onChange={(value) => setTyped({ [key]: value })}
             />
           );
         })}

@@ -1,13 +1,16 @@
 /** The form that adds, changes, moves or deletes a route. */
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 import type { RouteEdit, RouteFile, RouteSettings } from "#api/route-editor.ts";
 import { splitMatchers } from "#matchers/label-text.ts";
-import { changesOf, EditForm, type EditSession } from "./edit-form.tsx";
+import { changesOf, EditForm, type EditSession, useRouteForm } from "./edit-form.tsx";
 import { FlagField, SelectField, TextField } from "./fields.tsx";
+import { routeIds } from "./rebase.ts";
 
 type FileRoute = RouteFile["routes"][number];
+
+/** The settings that the user has changed, and the texts of those that are parsed. */
+type Typed = RouteSettings & Partial<Record<"position" | "matcherText" | "groupByText", string>>;
 
 const LEVELS = [
   "critical",
@@ -57,22 +60,26 @@ function positionsOf({ routes }: RouteFile): readonly (readonly [string, string]
   });
 }
 
-/** Without `route`, it adds one. */
-export function RouteForm({
-  session,
-  route,
-  receiver = "",
-}: {
-  session: EditSession;
-  route?: FileRoute;
-  receiver?: string;
-}) {
-  const { file } = session;
-  const positions = positionsOf(file);
-  const [position, setPosition] = useState(positions[0]?.[0] ?? "0");
-  const [settings, setSettings] = useState<RouteSettings>(
-    route?.settings ?? { matchers: [], receiver },
+interface Props {
+  readonly session: EditSession;
+  /** The route's name in `routeIds`. Without it, the form adds a route. */
+  readonly id?: string | undefined;
+  readonly receiver?: string;
+}
+
+export function RouteForm({ session, id, receiver = "" }: Props) {
+  const routeIn = (one: RouteFile): FileRoute | undefined => {
+    const ids = routeIds(one);
+    return one.routes.find(({ path }) => ids.get(String(path)) === id);
+  };
+  const form = useRouteForm<Typed>(
+    session,
+    (one) => id === undefined || routeIn(one) !== undefined,
   );
+  const { base: file, change, draft } = form;
+  const [route, positions] = [routeIn(file), positionsOf(file)];
+  const { position = positions[0]?.[0] ?? "0", matcherText, groupByText, ...typed } = draft;
+  const settings = { ...(route?.settings ?? { matchers: [], receiver }), ...typed };
   const path = route?.path ?? position.split(",").map(Number);
   const edit: RouteEdit = {
     action: route ? "change-route" : "add-route",
@@ -81,22 +88,22 @@ export function RouteForm({
   };
   return (
     <EditForm
-      {...{ session, edit }}
+      {...{ session, form, edit }}
       previewed={edit}
       title={route ? `Edit ${nameOf(route)}` : "New route"}
     >
       <div class="route-fields narrow-fields">
         <RouteFields
-          {...{ file, path, settings }}
+          {...{ file, path, change }}
+          settings={{ ...settings, ...draft }}
           isMain={session.team === ""}
-          change={(more) => setSettings((known) => ({ ...known, ...more }))}
         >
           {route === undefined && positions.length > 1 && (
             <SelectField
               label="Position"
               value={position}
               options={positions}
-              onChange={setPosition}
+              onChange={(chosen) => change({ position: chosen })}
             />
           )}
         </RouteFields>
@@ -112,14 +119,14 @@ function RouteFields({
   isMain,
   change,
   children,
-}: FileRoute & {
+}: {
+  path: FileRoute["path"];
+  settings: Typed;
   children: ComponentChildren;
   file: RouteFile;
   isMain: boolean;
-  change: (more: RouteSettings) => void;
+  change: (more: Typed) => void;
 }) {
-  const [matchers, setMatchers] = useState(settings.matchers?.join(", ") ?? "");
-  const [groupBy, setGroupBy] = useState(settings.group_by?.join(", ") ?? "");
   const isChild = path.length > 0;
   const ancestors = file.routes.filter(
     (one) => one.path.length < path.length && startsWith(path, one.path),
@@ -133,12 +140,9 @@ function RouteFields({
         <TextField
           label="Matchers"
           isWide
-          value={matchers}
+          value={settings.matcherText ?? settings.matchers?.join(", ") ?? ""}
           placeholder="team=storage, host=~db.*"
-          onChange={(text) => {
-            setMatchers(text);
-            change({ matchers: splitMatchers(text) });
-          }}
+          onChange={(text) => change({ matcherText: text, matchers: splitMatchers(text) })}
         />
       )}
       {isChild && (
@@ -158,12 +162,9 @@ function RouteFields({
       {children}
       <TextField
         label="Group by"
-        value={groupBy}
+        value={settings.groupByText ?? settings.group_by?.join(", ") ?? ""}
         placeholder={inherited("group_by")}
-        onChange={(text) => {
-          setGroupBy(text);
-          change({ group_by: text.match(/[^\s,]+/g) ?? [] });
-        }}
+        onChange={(text) => change({ groupByText: text, group_by: text.match(/[^\s,]+/g) ?? [] })}
       />
       {TIMINGS.map(([key, label, usual]) => (
         <TextField

@@ -36,6 +36,7 @@ export function RouteTree({ found, editor }: { found: AlertRoutes; editor: Edito
   const idOf = (one: AlertRoute): string | undefined => ids.get(String(written.get(one)?.path));
   const rows = shown.map((one, i) => ({
     key: idOf(one) ?? i,
+    id: idOf(one),
     at: `route ${idOf(one)}`,
     one,
     depth: one.depth - top,
@@ -59,6 +60,7 @@ export function RouteTree({ found, editor }: { found: AlertRoutes; editor: Edito
 
 interface Props {
   readonly one: AlertRoute;
+  readonly id: string | undefined;
   readonly at: string;
   readonly depth: number;
   readonly editor: Editor;
@@ -66,7 +68,7 @@ interface Props {
   readonly route: RouteFile["routes"][number] | undefined;
 }
 
-function RouteLine({ one, at, depth, editor, route }: Props) {
+function RouteLine({ one, id, at, depth, editor, route }: Props) {
   const { matchers, result, team = "" } = one;
   const { session } = editor;
   // "service" says nothing about where notifications go. The list of receivers names the service.
@@ -133,7 +135,7 @@ function RouteLine({ one, at, depth, editor, route }: Props) {
         )}
         {route && (
           <OpenButton {...own} text="Edit">
-            <RouteForm {...{ session, route }} />
+            <RouteForm {...{ session, id }} />
           </OpenButton>
         )}
         {team !== session.team && one.depth === 1 && (

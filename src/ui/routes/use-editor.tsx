@@ -1,10 +1,10 @@
 /** Keeps the one open form of the Routes page. */
 
-import { type ComponentChildren, Fragment } from "preact";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { RouteFile } from "#api/route-editor.ts";
 import { escapeHidden } from "../components/name.tsx";
-import type { EditSession } from "./edit-form.tsx";
+import { CurrentFile, type EditSession } from "./edit-form.tsx";
 
 export interface Editor {
   readonly session: EditSession;
@@ -27,7 +27,12 @@ export function useEditor(team: string, file: RouteFile, reload: () => Promise<v
     session: { team, file, close, setBusy },
     isBusy,
     open: (at, form) => setOpened({ at, form, key: (opened?.key ?? 0) + 1 }),
-    formAt: (at) => opened?.at === at && <Fragment key={opened.key}>{opened.form}</Fragment>,
+    formAt: (at) =>
+      opened?.at === at && (
+        <CurrentFile.Provider key={opened.key} value={file}>
+          {opened.form}
+        </CurrentFile.Provider>
+      ),
   };
 }
 

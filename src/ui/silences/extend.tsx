@@ -65,7 +65,7 @@ export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
       <FormError prefix="Could not extend the silence" text={errorText} />
       <FormButtons
         action={`Silence until ${formatFutureTime(end)}`}
-        disabled={isSending || end <= Date.now()}
+        disabled={isSending || (end <= Date.now() && "Choose an end in the future.")}
         onCancel={onCancel}
       />
     </form>

@@ -39,6 +39,9 @@ export function SilenceForm(props: Props) {
   const { silences, covered, covers, isOfAlert, edited, onDone, onCancel, children } = props;
   const { change, draft, errorText, isBusy, saving } = useForm({
     saved: edited,
+    isGone: edited?.status === "expired",
+    // An edit of the matchers expires a silence, and creates another.
+    goneText: "This silence has ended, or someone else has replaced it, while you were editing.",
     async read({ id }: Silence) {
       const current = await call("GET /alerts/silences/:id", { params: { id } });
       return current.status === "expired" ? null : current;

@@ -57,6 +57,8 @@ export function SilencesPage({ route }: { route: Route }) {
   const polled = usePolled("silences", load, EVERY_MS);
   const { data, at, refresh } = polled;
   const [isCreating, setCreating] = useState(proposed !== null);
+  /** Its row stays in its section, so that its form stays open when the silence starts or ends. */
+  const [edited, setEdited] = useState<Silence>();
   const { errorText, runAction } = useActionRunner(refresh);
   useEffect(() => {
     setTitle("Silences");
@@ -105,7 +107,9 @@ export function SilencesPage({ route }: { route: Route }) {
       )}
       <RecurringSilences {...{ plans, refresh }} />
       {PARTS.map(([status, title]) => {
-        const found = silences.filter((silence) => silence.status === status);
+        const found = silences.filter(
+          (one) => (one.id === edited?.id ? edited : one).status === status,
+        );
         if (found.length === 0) return null;
         // Sort by the next to expire, and expired silences by the most recent.
         found.sort((a, b) => Date.parse(a.ends) - Date.parse(b.ends));
@@ -114,13 +118,16 @@ export function SilencesPage({ route }: { route: Route }) {
         return (
           <section key={status} class={status === "expired" ? "pale" : ""}>
             <h2 class="part">
-              {title} <span class="faint">{batches.length}</span>
+              {title}{" "}
+              <span class="faint">{batches.filter(([one]) => one.status === status).length}</span>
             </h2>
             <ol class="lines silences">
               {batches.map((batch) => (
                 <SilenceLine
                   key={batch[0].id}
                   {...{ batch, refresh, now: at }}
+                  isEditing={batch[0].id === edited?.id}
+                  setEditing={(isOn) => setEdited(isOn ? batch[0] : undefined)}
                   covered={mutedCount(batch[0].id, batch, muted)}
                   end={() => end(batch[0].id)}
                 />
@@ -142,12 +149,13 @@ interface LineProps {
   readonly now: number;
   readonly refresh: () => void;
   readonly end: () => void;
+  readonly isEditing: boolean;
+  readonly setEditing: (isEditing: boolean) => void;
 }
 
-function SilenceLine({ batch, covered, now, refresh, end }: LineProps) {
+function SilenceLine({ batch, covered, now, refresh, end, isEditing, setEditing }: LineProps) {
   const [silence] = batch;
   const [extending, setExtending] = useState<Extending>("no");
-  const [isEditing, setEditing] = useState(false);
   const { status, matchers, author, comment } = silence;
   const [starts, ends] = [Date.parse(silence.starts), Date.parse(silence.ends)];
   const wait =

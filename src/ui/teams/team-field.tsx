@@ -6,9 +6,9 @@ import { InputField } from "../components/form.tsx";
 import { useTeams } from "./team-filter.tsx";
 
 /** A user who is limited to teams starts with the first of them. */
-export function useNewTeam(initial?: string): readonly [team: string, set: (team: string) => void] {
+export function useNewTeam(): readonly [team: string, set: (team: string) => void] {
   const [own = ""] = useOwnTeams();
-  const [team = own, setTeam] = useState(initial);
+  const [team = own, setTeam] = useState<string>();
   return [team, setTeam];
 }
 

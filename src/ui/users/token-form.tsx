@@ -53,7 +53,7 @@ export function TokenForm({ onDone, onCancel }: Props) {
       <FormError prefix="Could not create the token" text={errorText} />
       <FormButtons
         action="Create token"
-        disabled={body.name === ""}
+        disabled={body.name === "" && "Enter a name."}
         onCancel={onCancel}
         command={body.name !== "" && `kapacitor token create ${args.map(shellWord).join(" ")}`}
       />

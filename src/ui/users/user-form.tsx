@@ -77,7 +77,7 @@ export function UserForm({ user, onDone, onCancel }: Props) {
       <FormError prefix="Could not save the user" text={errorText} />
       <FormButtons
         action={user === undefined ? "Create user" : "Save"}
-        disabled={isEmpty}
+        disabled={isEmpty && "Enter a name and a password."}
         onCancel={onCancel}
         command={name.trim() !== "" && `kapacitor user ${verb} ${shellWord(name)} ${rights}`}
       />

@@ -132,9 +132,8 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await write(`// mine\n${script}`);
     await api(0, "PATCH", "/tasks/both", { script: `// theirs\n${script}` });
     await page.getByRole("button", { name: "Save", exact: true }).click();
-    await page.getByRole("button", { name: "Save changes" }).click();
-    await page.getByText("Not saved: someone else changed this rule").waitFor();
     [proxy.fault, proxy.where] = [undefined, ""];
+    await page.getByRole("button", { name: "Save changes" }).click();
     const other = page.getByRole("alert", { name: "Edit conflict" });
     await other.getByText("- // theirs").waitFor();
     await other.getByText("+ // mine").waitFor();

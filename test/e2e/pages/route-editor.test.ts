@@ -278,9 +278,9 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
       definitions: [{ kind: "alertmanager", path: "a", body }],
     });
     await press("Save");
-    await see("Someone else has changed the same setting");
+    await see("Someone else changed this while you were editing.");
     expect(await page.getByLabel("Group wait").inputValue()).toBe("5s");
-    await press("Show the current routes");
+    await press("Discard my changes");
     await press("Edit Default route");
     await see("the next apply of that file undoes this change");
     // The contact method form asks which services are enabled, and works without the answer.
@@ -310,12 +310,33 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
       await apply(second);
       await ui.page.getByRole("button", { name: new RegExp(`^Edit.*${now}`, "i") }).waitFor();
       await ui.press("Save");
-      await ui.see("Someone else has changed the same setting");
+      await ui.see("Someone else changed this while you were editing.");
       expect(await ui.page.getByLabel("Group wait").inputValue()).toBe("5s");
-      await ui.press("Show the current routes");
+      await ui.press("Discard my changes");
       await ui.page.getByText(was).filter({ visible: true }).first().waitFor({ state: "detached" });
     },
   );
+
+  test("an untouched route form follows another user's edit, and an edited one keeps it", async () => {
+    await using ui = await open({});
+    const apply = (keys) => {
+      const text = `route: {receiver: a, routes: [{matchers: [team=web], ${keys}}]}\nreceivers: [{name: a}]`;
+      const definitions = [{ kind: "alertmanager", path: "a", body: { text } }];
+      return ui.api("POST /definitions/apply", { definitions }, "");
+    };
+    await apply("group_wait: 1s");
+    await ui.go("routes");
+    await ui.page.getByRole("button", { name: /^Edit.*web/ }).click();
+    await apply("group_wait: 2s");
+    await until(
+      "their value",
+      async () => (await ui.page.getByLabel("Group wait").inputValue()) === "2s",
+    );
+    await ui.fill("Group wait", "5s");
+    await apply("group_wait: 2s, repeat_interval: 1h");
+    await ui.press("Save");
+    await ui.see("Wait 5 s, interval 5 min, repeat 1 h");
+  });
 
   test("the first receiver warns that it replaces a global one", async () => {
     await using ui = await open({

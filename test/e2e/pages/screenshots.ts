@@ -7,7 +7,7 @@ const SCREENSHOTS = process.env["SCREENSHOTS"];
 /** Saves the page for a phone and a desktop, dark and light. */
 export async function screenshots(page: Page, name: string) {
   if (!SCREENSHOTS) return;
-  for (const width of [390, 1440]) {
+  for (const width of [360, 1440]) {
     for (const colorScheme of ["dark", "light"]) {
       await page.setViewportSize({ width, height: 900 });
       await page.emulateMedia({ colorScheme });

@@ -2,12 +2,13 @@
 
 import { describe, expect, test } from "bun:test";
 import type { Vars } from "#api/tasks.ts";
+import { mergeEdits } from "../../../src/ui/changes/merge-edits.ts";
 import {
   differences,
+  fieldsOf,
   hasChanged,
   type SavedTask,
   saveRequest,
-  syncActionFor,
 } from "../../../src/ui/editor/editing.ts";
 
 const float = (value: number) => ({ type: "float", value, description: "" });
@@ -28,39 +29,27 @@ function task(script: string, second: string, more: Partial<SavedTask> = {}): Sa
 const opened = task("a", "10.5");
 const written = (text: string, vars: Vars = {}) => ({ text, vars });
 
-describe("when someone else has saved the task", () => {
-  test.each([
-    [
-      "their version is adopted if there are no local edits",
-      task("b", "11"),
-      written("a"),
-      "follow",
-    ],
-    ["different local edits are a conflict", task("b", "11"), written("mine"), "ask"],
-    ["identical edits are not a conflict", task("b", "11"), written("b"), "follow"],
-    ["a status change is not a conflict", task("a", "11"), written("mine"), "follow"],
-    ["a response from before the last save is ignored", task("b", "10"), written("mine"), "none"],
-    [
-      "timestamps are compared with fractions of a second",
-      task("b", "10.52"),
-      written("mine"),
-      "ask",
-    ],
-    ["an unchanged task is ignored", task("a", "10.5"), written("mine"), "none"],
-  ] as const)("%s", (_title, now, mine, want) => {
-    expect(syncActionFor(opened, now, mine)).toBe(want);
-  });
+test("variables are compared regardless of their order", () => {
+  const before = task("a", "10", { vars: { x: float(1), y: float(2) } });
+  expect(hasChanged(before, written("a", { y: float(2), x: float(1) }))).toBe(false);
+  const lines = differences(before, written("a", { x: float(5), y: float(2) }));
+  expect(lines).toEqual(["- var x = 1", "+ var x = 5"]);
+});
 
-  test("variables are compared regardless of their order", () => {
-    const vars = { x: float(1), y: float(2) };
-    const before = task("a", "10", { vars });
-    expect(hasChanged(before, written("a", { y: float(2), x: float(1) }))).toBe(false);
-    expect(
-      syncActionFor(before, task("a", "11", { vars: { x: float(3) } }), written("b", vars)),
-    ).toBe("ask");
-    const lines = differences(before, written("a", { x: float(5), y: float(2) }));
-    expect(lines).toEqual(["- var x = 1", "+ var x = 5"]);
-  });
+test.each([
+  ["no local edit takes their version", task("b", "11"), "a", "b"],
+  ["different edits are a conflict", task("b", "11"), "mine", undefined],
+  ["identical edits are no conflict", task("b", "11"), "b", "b"],
+  ["a status change is no conflict", task("a", "11", { status: "disabled" }), "mine", "mine"],
+  [
+    "their variables conflict with a script",
+    task("a", "11", { vars: { x: float(3) } }),
+    "b",
+    undefined,
+  ],
+])("when someone else has saved the task, %s", (_title, theirs, script, saved) => {
+  const merged = mergeEdits(fieldsOf(opened), fieldsOf({ script, vars: {} }), fieldsOf(theirs));
+  expect(merged?.written.text).toBe(saved);
 });
 
 describe("the save request", () => {

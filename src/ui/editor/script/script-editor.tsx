@@ -146,8 +146,11 @@ export function ScriptEditor(props: Props) {
     view.current = made;
     latest.current.onLayout(layoutOf(made));
     latest.current.onReady({
-      replace: (text) =>
-        made.dispatch({ changes: { from: 0, to: made.state.doc.length, insert: text } }),
+      replace(insert) {
+        const { doc } = made.state;
+        if (doc.toString() !== insert)
+          made.dispatch({ changes: { from: 0, to: doc.length, insert } });
+      },
       mark: (numbers) => markNumbers(made, numbers),
       write: (name, value) => writeNumber(made, name, value),
       reveal: (line) => host.current?.parentElement?.scrollTo({ top: layoutOf(made).topOf(line) }),
