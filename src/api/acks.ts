@@ -13,6 +13,7 @@ export const Ack = named("Ack", {
   verified: boolean("True if the user who acknowledged the alert was authenticated."),
   since: time(),
   until: nullable(time()),
+  snoozed: optional(boolean("True if the user chose `until`, rather than a timeout.")),
   comment: string("The notes on the acknowledgement, one per line."),
   asked: nullable(
     object({ handler: string("The handler to which the alert was reassigned."), since: time() }),

@@ -81,6 +81,9 @@ export const ClusterProblem = named("ClusterProblem", {
   problem: string(),
   advice: string(),
   past: optional(boolean("True for a note about something that may be over.")),
+  code: optional(
+    oneOf(["health-alerts-lost"], "Identifies a finding whose `check` has other findings too."),
+  ),
 });
 export type ClusterProblem = Static<typeof ClusterProblem>;
 

@@ -31,7 +31,9 @@ export const HistoryEvent = named("HistoryEvent", {
   ),
   rule: optional(string()),
   links: optional(AlertLinks),
-  acknowledged: optional(list(object({ user: string(), comment: string(), at: time() }))),
+  acknowledged: optional(
+    list(object({ user: string(), snoozed: optional(boolean()), comment: string(), at: time() })),
+  ),
 });
 export type HistoryEvent = Static<typeof HistoryEvent>;
 

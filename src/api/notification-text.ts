@@ -160,18 +160,17 @@ function responseStatus(firing: Answers, words: TimeWords): Statement | undefine
   const assignees = firing.flatMap(({ assignee }) => assignee ?? []);
   if (assignees.length === 0) return statement("waiting", "Unacknowledged");
   const [who, open] = [shortList(namesOf(assignees)), firing.length - assignees.length];
+  const isSnooze = assignees.every(({ snoozed }) => snoozed);
   if (open > 0)
     return statement(
       "waiting",
-      `${open} unacknowledged, ${assignees.length} acknowledged by ${who}`,
+      `${open} unacknowledged, ${assignees.length} ${isSnooze ? "snoozed" : "acknowledged"} by ${who}`,
     );
   const asked = distinct(assignees.flatMap((one) => one["reassigned-to"] ?? []));
   if (asked.length > 0) return statement("waiting", `Reassigned to ${shortList(asked)} by ${who}`);
   const [end] = assignees.flatMap(({ until }) => until ?? []).sort();
   const until = end === undefined ? "" : ` until ${words.clock(end)}`;
-  const text = assignees.every(({ snoozed }) => snoozed)
-    ? `Snoozed${until} by ${who}`
-    : `Acknowledged by ${who}${until}`;
+  const text = isSnooze ? `Snoozed${until} by ${who}` : `Acknowledged by ${who}${until}`;
   return statement("acked", text);
 }
 
@@ -234,7 +233,8 @@ export function assigneeStatement(
   // Once the acknowledgement expires, the next steps say who is notified.
   const spared = until ? [] : sparedNames([answer]);
   const detail = `${formatList(spared)} will not be notified unless the level increases.`;
-  return statement("acked", `Acknowledged by ${who} ${time}.`, spared.length > 0 ? detail : "");
+  const verb = assignee.snoozed ? "Snoozed" : "Acknowledged";
+  return statement("acked", `${verb} by ${who} ${time}.`, spared.length > 0 ? detail : "");
 }
 
 /** Says who has been notified, and each failure. */

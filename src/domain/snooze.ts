@@ -14,6 +14,10 @@ export function snoozeLabel({ label, ms }: Snooze, zone: string | undefined): st
   return ms === undefined && zone !== undefined ? `${label} (${zone})` : label;
 }
 
+export function answeredBy(name: string, isSnooze: boolean | undefined): string {
+  return `${isSnooze ? "snoozed" : "acknowledged"} by ${name}`;
+}
+
 export const SNOOZES: readonly Snooze[] = [
   { id: "1h", label: "Snooze for 1 h", ms: HOUR_MS },
   { id: "4h", label: "Snooze for 4 h", ms: 4 * HOUR_MS },

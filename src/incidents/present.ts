@@ -131,8 +131,9 @@ function latestResponseOf(
   const recorded = firings
     .flatMap(({ record }) => record)
     .filter(({ verb }) => verb === "acknowledged");
-  const who = current?.who ?? recorded.sort(byTime).at(-1)?.details.who;
-  if (who !== undefined) return `Acknowledged by ${nameOf(who, people)}`;
+  const { isSnooze, who } = current ?? recorded.sort(byTime).at(-1)?.details ?? {};
+  if (who !== undefined)
+    return `${isSnooze ? "Snoozed" : "Acknowledged"} by ${nameOf(who, people)}`;
   return open.length > 0 ? "Not acknowledged" : "No acknowledgement is recorded";
 }
 
@@ -162,11 +163,9 @@ function responseOf(
   );
   const ends = firings.flatMap((one, i) => lastAckChange(one, records[i] ?? []) ?? []);
   const hasEnded = assignee !== undefined && ends.every(({ verb }) => verb !== "acknowledged");
-  const answers = records.flat().filter(({ verb }) => verb === "acknowledged");
-  const isSnooze = answers.length > 0 && answers.every(({ details }) => details.isSnooze);
-  const shown = isSnooze ? text.replace("acknowledged by", "snoozed by") : text;
+  const isSnooze = chains.flat().every((one) => one.isSnooze);
   const end = hasEnded ? `, but that ${isSnooze ? "snooze" : "acknowledgement"} ended` : "";
-  return shown.charAt(0).toUpperCase() + shown.slice(1) + end;
+  return text.charAt(0).toUpperCase() + text.slice(1) + end;
 }
 
 /** An acknowledgement that expires after the recovery has lasted for the whole firing. */

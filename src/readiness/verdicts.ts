@@ -14,7 +14,7 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { missedRoute, pages } from "#routes/missed-route.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";
-import { coverageOf, type Silence, silenceStatus } from "#silences/silence.ts";
+import { coverageOf, silenceStatus } from "#silences/silence.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { Note, Outcome } from "./outcome.ts";
 import type { ReadinessDeps } from "./ports.ts";
@@ -92,7 +92,7 @@ export class Verdicts {
       return { ...outcome, wakes: "unknown", text, advice, place: { page: "routes" } };
     }
     if (outcome.wakes !== "no") {
-      const notes = [...(outcome.notes ?? []), this.#laterMuting(event) ?? []].flat();
+      const notes = [...(outcome.notes ?? []), ...this.#later.filter((one) => one.covers(event))];
       return { advice: "send a test alert to find out", ...outcome, notes };
     }
     const missed = config && labels && missedRoute(config, labels);
@@ -162,35 +162,39 @@ export class Verdicts {
       isIntended: this.#reach.isMutedOnPurpose(event) || !this.#reach.isSummarized(event),
     };
   }
-
-  /** The alerts page until then, so the rule keeps its tick. */
-  #laterMuting(event: RaisedEvent): Note | undefined {
-    const { silence } = this.#later.find(({ covers }) => covers(event)) ?? {};
-    if (silence === undefined) return undefined;
-    const { comment, ends, id, starts } = silence;
-    const [from, to] = [starts, ends].map(({ ms }) => formatLocalTime("UTC", ms));
-    const isRecurring = recurringSilenceOf(id) !== undefined;
-    return {
-      text: `critical alerts will be silenced from ${from} to ${to} UTC (${JSON.stringify(comment)})`,
-      advice: `if that is not intended, remove the ${isRecurring ? "maintenance window" : "silence"}`,
-      place: { page: "silences" },
-      isInformation: isRecurring || NO_SUMMARY.test(comment),
-    };
-  }
 }
 
-interface LaterSilence {
-  readonly silence: Silence;
+/** A remark on the alerts that will be silenced. They page until then, so the rule keeps its tick. */
+interface LaterSilence extends Note {
   covers(event: RaisedEvent): boolean;
 }
 
-/** The silences that have yet to start, except for short ones that happen once. */
-function laterSilences({ clock, silences }: ReadinessDeps): readonly LaterSilence[] {
-  return silences
+/** The maintenance windows, and the silences of a day or more that have yet to start. */
+function laterSilences({ clock, plans, silences }: ReadinessDeps): readonly LaterSilence[] {
+  const place = { page: "silences" } as const;
+  const windows = plans.list().map((plan) => ({
+    covers: coverageOf(plan),
+    text: `critical alerts are silenced during the maintenance window ${plan.id} (${plan.hours}, ${plan.zone})`,
+    advice: "if that is not intended, remove the maintenance window",
+    place,
+    isInformation: true,
+  }));
+  const long = silences
     .list()
     .filter((one) => silenceStatus(one, clock.now()) === "pending")
-    .filter(({ ends, id, starts }) => recurringSilenceOf(id) || ends.ms - starts.ms >= DAY_MS)
-    .map((silence) => ({ silence, covers: coverageOf(silence) }));
+    .filter(({ ends, id, starts }) => !recurringSilenceOf(id) && ends.ms - starts.ms >= DAY_MS)
+    .map((silence) => {
+      const { comment, ends, starts } = silence;
+      const [from, to] = [starts, ends].map(({ ms }) => formatLocalTime("UTC", ms));
+      return {
+        covers: coverageOf(silence),
+        text: `critical alerts will be silenced from ${from} to ${to} UTC (${JSON.stringify(comment)})`,
+        advice: "if that is not intended, remove the silence",
+        place,
+        isInformation: NO_SUMMARY.test(comment),
+      };
+    });
+  return [...windows, ...long];
 }
 
 /** Two scripts can call the same service with different addresses. */

@@ -78,6 +78,7 @@ export class WakingPaths {
       keyOf(one.topic, one.handler),
       one.kind,
       one.isNotified,
+      one.openCondition,
       one.afterMs,
       one.error,
     ]);
@@ -152,7 +153,7 @@ export class WakingPaths {
   }
 
   #periodOf(recipient: Recipient, routes: readonly Route[], ms: number): Period {
-    const { afterMs, condition, handler, error, isNotified, kind, topic } = recipient;
+    const { afterMs, condition, handler, error, kind, openCondition, topic } = recipient;
     const [, escalation] =
       (kind === "oncall" && this.#escalations.get(keyOf(topic, handler))) || [];
     const period = escalation
@@ -167,9 +168,9 @@ export class WakingPaths {
       const advice = "remove the time interval from that route";
       return { wakes: "no", until, text, advice, place: { page: "routes" } };
     }
-    const isInDoubt = isNotified === undefined || UNKNOWN_CONDITION.test(condition);
-    if (period.wakes !== "yes" || !isInDoubt) return { ...period, until };
-    return { wakes: "unknown", until, text: `${period.text} if ${condition}` };
+    const doubt = UNKNOWN_CONDITION.test(condition) ? condition : openCondition;
+    if (period.wakes !== "yes" || doubt === undefined) return { ...period, until };
+    return { wakes: "unknown", until, text: `${period.text} if ${doubt}` };
   }
 
   #service(topic: string, handler: string, kind?: string, known?: string): Period {

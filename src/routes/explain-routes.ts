@@ -221,7 +221,7 @@ function inhibitorJson({ id, labels, rule }: Inhibitor): AlertRoutes["inhibited-
 }
 
 function recipientJson(
-  { afterMs, isNotified, people, error: _, pages: __, ...rest }: Recipient,
+  { afterMs, isNotified, people, error: _, pages: __, openCondition: ___, ...rest }: Recipient,
   { oncall }: Pick<OncallFeature, "oncall">,
 ): AlertRecipient {
   const steps = people.map(({ person, afterMs }) => {

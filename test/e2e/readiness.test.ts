@@ -488,6 +488,80 @@ test("a receiver loses its tick when an attempt fails, until a test succeeds", a
   expect(await findings()).toBe("");
 });
 
+test("a service test decides the tick of the handlers that send to the configured address", async () => {
+  await api("POST", "config/ntfy/", { set: { topic: "flaky-default" } });
+  const handlers = { plain: "", same: ".topic('flaky-default')", other: ".topic('elsewhere')" };
+  for (const [id, options] of Object.entries(handlers))
+    await saveRule(id, ".groupBy('host')", { topic: `.ntfy()${options}` });
+  await write(hosts(1, START + 5));
+  const tickedAfterTest = async (fails) => {
+    isRefusing = fails;
+    await api("POST", "service-tests/ntfy", {});
+    const { rules } = await readiness();
+    return rules.flatMap(({ name, wakes }) => (name in handlers && wakes === "yes" ? name : []));
+  };
+  expect(await tickedAfterTest(true)).toEqual(["other"]);
+  expect(await tickedAfterTest(false)).toEqual(["other", "plain", "same"]);
+  for (const id of Object.keys(handlers)) await api("DELETE", `tasks/${id}`);
+});
+
+test.each([
+  ["ntfy", { topic: "matched" }],
+  ["oncall", { rota: "main" }],
+  ["publish", { topics: ["published"] }],
+])(
+  "a %s handler whose match reads a tag that the data lacks gives no tick",
+  async (kind, options) => {
+    await saveRoutes(
+      "{matchers: [alertname = matched], receiver: nowhere}, {matchers: [kapacitor_topic = published], receiver: nowhere},",
+    );
+    await saveRule("matched", ".groupBy('host')");
+    const add = (topic, body) =>
+      api("POST", `alerts/topics/${topic}/handlers`, { id: "h", ...body });
+    await add("published", { kind: "ntfy", options: { topic: "published" } });
+    await write(hosts(1, START + 6));
+    const wakesWith = async (match) => {
+      await add("matched", { kind, match, options });
+      const { rules } = await readiness();
+      await api("DELETE", "alerts/topics/matched/handlers/h");
+      return rules.find(({ name }) => name === "matched").wakes;
+    };
+    expect(await wakesWith(`"env" == 'prod'`)).toBe("unknown");
+    expect(await wakesWith(`"team" != 'old'`)).toBe("yes");
+    for (const path of ["tasks/matched", "alerts/topics/published/handlers/h"])
+      await api("DELETE", path);
+  },
+);
+
+test("a weekly maintenance window is information, however far away it is, and keeps the tick", async () => {
+  await saveRoutes();
+  const day = new Date(Date.now() + 4 * 86_400_000).toUTCString().slice(0, 3).toLowerCase();
+  const matchers = [{ name: "topic", value: "all-hosts" }];
+  await api("PUT", "silences/plans/patching", {
+    matchers,
+    zone: "UTC",
+    hours: `${day} 02:00-04:00`,
+  });
+  const { information, rules } = await readiness();
+  expect(linesOf(information).filter((one) => one.includes("maintenance window"))).toEqual([
+    `all-hosts: critical alerts are silenced during the maintenance window patching (${day} 02:00-04:00, UTC)`,
+  ]);
+  expect(rules.find(({ name }) => name === "all-hosts").wakes).toBe("yes");
+  await api("DELETE", "silences/plans/patching");
+});
+
+test("doctor does not say that there are no problems while health alerts are discarded or silenced", async () => {
+  const summary = async () => (await doctor()).text.split("\n")[0];
+  await saveRoutes("{matchers: [kapacitor_topic = kapacitor], receiver: nowhere},");
+  expect(await summary()).toContain(": health alerts notify nobody");
+  await saveRoutes();
+  const matchers = [{ name: "topic", value: "kapacitor" }];
+  const { id } = await api("POST", "alerts/silences", { matchers, duration: "1h" });
+  expect(await summary()).toContain(": health alerts can be lost");
+  await api("DELETE", `alerts/silences/${id}`);
+  expect(await summary()).toContain(": no problems");
+});
+
 test("an unknown name or tag value in a critical condition is information, unless the condition fails", async () => {
   await saveRoutes();
   await write("mounts,host=db1,status=ok value=1");

@@ -37,12 +37,19 @@ export function acknowledgedAction(ack: Acknowledgement, before?: Acknowledgemen
 
 /** For an alert that fires again so soon that its acknowledgement still applies. */
 export function keptAction(
-  { topic, who }: Acknowledgement,
+  { isSnooze, topic, who }: Acknowledgement,
   state: ActionDraft["state"],
 ): ActionDraft {
   const atMs = dataTimeOf(state).ms;
   const key = `kept ${state.time.ms}.${state.time.ns}`;
-  return { topic, state, atMs, key, verb: "acknowledged", details: { who, cause: "kept" } };
+  return {
+    topic,
+    state,
+    atMs,
+    key,
+    verb: "acknowledged",
+    details: { who, cause: "kept", ...(isSnooze && { isSnooze }) },
+  };
 }
 
 /** Every owner records a lapse, so its key depends only on the acknowledgement. */

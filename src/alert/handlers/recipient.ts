@@ -6,6 +6,8 @@ export interface Recipient {
   readonly kind: string;
   /** `undefined` if the condition cannot be evaluated, for example because it reads a field. */
   readonly isNotified: boolean | undefined;
+  /** The `match` that could not be evaluated: the handler's own, or that of one that publishes to it. */
+  readonly openCondition?: string | undefined;
   /** Empty if the condition alone decides. */
   readonly reason: string;
   /** The handler's `match`, and the values that it reads. */

@@ -57,6 +57,8 @@ export interface HistoryAssignee {
   readonly isKept?: true;
   /** The previous acknowledgement had ended, so nobody handed the alert over. */
   readonly isAfterGap?: true;
+  /** The person's latest answer was a snooze. */
+  readonly isSnooze?: true | undefined;
   /** The latest comment. */
   readonly comment: string;
   /** Wall-clock time, ms. */
@@ -140,7 +142,8 @@ function encodeEnd(end: EndOf): string {
 }
 
 function encodeAssignee(assignee: AssigneeOf): string {
-  return JSON.stringify([...headOf(ASSIGNEE, assignee), assignee.who, cut(assignee.comment)]);
+  const line = [...headOf(ASSIGNEE, assignee), assignee.who, cut(assignee.comment)];
+  return JSON.stringify(assignee.isSnooze ? [...line, true] : line);
 }
 
 function encodeAction({ atMs, details, id, key, level, time, topic, verb }: Action): string {
@@ -224,7 +227,11 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
   if (kind === ASSIGNEE) {
     const who = textIn(row, 7);
     const comment = textIn(row, 8);
-    return { kind: "assignee", assignee: { topic, id, level, time, dataTime, atMs, who, comment } };
+    const assignee = { topic, id, level, time, dataTime, atMs, who, comment };
+    return {
+      kind: "assignee",
+      assignee: row[9] === true ? { ...assignee, isSnooze: true } : assignee,
+    };
   }
   if (kind === ACTION) {
     const key = textIn(row, 7);
@@ -317,8 +324,8 @@ function notOurs(): Error {
 /** Merges the acknowledgements of each person, keeping the first time and the last comment. */
 export function mergeAssignees(all: readonly HistoryAssignee[]): readonly HistoryAssignee[] {
   const joined = new Map<string, HistoryAssignee>();
-  for (const { who, comment, atMs } of all.toSorted((a, b) => a.atMs - b.atMs)) {
-    joined.set(who, { who, comment, atMs: joined.get(who)?.atMs ?? atMs });
+  for (const { who, comment, atMs, isSnooze } of all.toSorted((a, b) => a.atMs - b.atMs)) {
+    joined.set(who, { who, comment, isSnooze, atMs: joined.get(who)?.atMs ?? atMs });
   }
   return [...joined.values()];
 }

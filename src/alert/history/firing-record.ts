@@ -151,15 +151,17 @@ export function assigneesIn(record: readonly RecordEntry[]): readonly HistoryAss
   let isAfterGap = false;
   for (const { atMs, details, verb } of record) {
     const { cause, name, text: comment = "", who = "" } = details;
-    if (verb === "acknowledged" && !first.has(who))
-      first.set(who, {
+    if (verb === "acknowledged") {
+      const own: HistoryAssignee = first.get(who) ?? {
         who,
         comment,
         atMs,
         ...(name !== undefined && { name }),
         ...(cause === "kept" && { isKept: true }),
         ...(isAfterGap && { isAfterGap }),
-      });
+      };
+      first.set(who, { ...own, isSnooze: details.isSnooze });
+    }
     if (verb === "lapsed" || verb === "unacknowledged") isAfterGap = true;
     else if (verb === "acknowledged") isAfterGap = false;
   }

@@ -60,7 +60,10 @@ export class LateAcks {
       if (event === undefined || isLater(since, event.time)) continue;
       const { level, time, dataTime = time } = event;
       const assignee = { topic, id, level, time, dataTime, who, comment, atMs: Math.round(at.ms) };
-      this.#deps.add({ kind: "assignee", assignee });
+      this.#deps.add({
+        kind: "assignee",
+        assignee: ack.isSnooze ? { ...assignee, isSnooze: true } : assignee,
+      });
     }
   }
 }

@@ -184,7 +184,7 @@ export class HistoryRecorder {
 
   /** Records a new acknowledgement or comment. `state` is the alert's current state. */
   recordAck(ack: Acknowledgement, state: Pick<EventState, "incident" | "time">): void {
-    const { topic, id, who, comment, at } = ack;
+    const { topic, id, who, comment, at, isSnooze } = ack;
     const change = this.#find(topic, id);
     // An older acknowledgement has come with a sync, possibly before the state of a later firing.
     if (change === undefined && at.ms >= this.#startedMs)
@@ -196,7 +196,7 @@ export class HistoryRecorder {
     const of = { topic, id, level, time, dataTime };
     this.#deps.add({
       kind: "assignee",
-      assignee: { ...of, who, comment, atMs: Math.round(at.ms) },
+      assignee: { ...of, who, comment, atMs: Math.round(at.ms), ...(isSnooze && { isSnooze }) },
     });
   }
 

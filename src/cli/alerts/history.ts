@@ -5,6 +5,7 @@ import type { CallOptions } from "#api/client.ts";
 import type { HistoryEvent, Mark } from "#api/history.ts";
 import type { HandlerOutcome } from "#api/topics.ts";
 import { outcomeText } from "#domain/outcome-text.ts";
+import { answeredBy } from "#domain/snooze.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import { PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
@@ -132,7 +133,7 @@ function eventRow(event: HistoryEvent): Row {
   const notified = last.size > 0 && matched.length === 0 ? ["nobody"] : matched.map(formatOutcome);
   const level = `${event.previousLevel}→${event.level}`;
   const names = [event.topic, event.id];
-  const acks = (event.acknowledged ?? []).map(({ user }) => `acknowledged by ${user}`);
+  const acks = (event.acknowledged ?? []).map(({ snoozed, user }) => answeredBy(user, snoozed));
   const cells = [level, ...names, [...notified, ...acks].join(", "), event.message];
   return { time, atMs: Date.parse(time), cells };
 }

@@ -63,8 +63,6 @@ async function runDoctor(
   if (problemCount > 0) throw new ProblemsFound();
 }
 
-const UNHEARD = /^[^:]*health alerts[^:]* reach nobody/;
-
 function summary(found: DoctorReport, problemCount: number, notes: number): string {
   const members = found.members;
   const answered = members.filter((member) => member.answered === true).length;
@@ -72,8 +70,8 @@ function summary(found: DoctorReport, problemCount: number, notes: number): stri
   const seen = `${count(members.length, "member")}, ${answered} responded, ${count(checks, "check")}`;
   const unheard =
     found.production?.find(({ check }) => check === "health-alerts")?.problem ??
-    found.notes?.map(({ problem }) => UNHEARD.exec(problem)?.[0]).find(Boolean);
-  const verdict = problemCount === 0 ? (unheard ?? "no problems") : count(problemCount, "problem");
+    (found.notes?.some(({ code }) => code === "health-alerts-lost") && "health alerts can be lost");
+  const verdict = problemCount === 0 ? unheard || "no problems" : count(problemCount, "problem");
   const findings = found.readiness?.findings.length ?? 0;
   if (findings > 0) return `${seen}: ${count(findings, "finding")}`;
   const open = found.open?.length ?? 0;

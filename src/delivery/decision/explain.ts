@@ -9,6 +9,7 @@ import {
   OFF_HOURS_PREFIX,
   SILENCE_PREFIX,
 } from "#alert/traces/trace-reasons.ts";
+import { answeredBy } from "#domain/snooze.ts";
 import { SUSPENDED } from "#silences/silence.ts";
 import type { EndReason } from "../receivers/notification.ts";
 import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";
@@ -66,7 +67,10 @@ export function explain(decision: Decision, situation: RecordSituation): Explana
     case "off-hours":
       return stopped("silence", OFF_HOURS_PREFIX + situation.mutingIntervals.join(", "));
     case "acknowledged":
-      return stopped("answer", `acknowledged by ${situation.ack?.who ?? "somebody"}`);
+      return stopped(
+        "answer",
+        answeredBy(situation.ack?.who ?? "somebody", situation.ack?.isSnooze),
+      );
     case "not-on-call":
       return situation.plan.next?.reason === "other-levels"
         ? OTHER_LEVELS

@@ -46,7 +46,7 @@ function pathTo(
     event,
     via,
     get recipient(): Recipient {
-      known ??= recipientOf(context, handler, event, route);
+      known ??= recipientOf(context, handler, event, route, via);
       return known;
     },
   };
@@ -117,6 +117,7 @@ function recipientOf(
   handler: ActiveHandler,
   event: RaisedEvent,
   route?: Route,
+  via?: Path,
 ): Recipient {
   const { id, kind, spec, topic } = handler.identity;
   const isOnCall = handler.checked?.kind.onCall !== undefined;
@@ -140,7 +141,11 @@ function recipientOf(
     ...(acting?.escalation?.onCall?.chain.fallbackSteps() ?? []),
   ];
   const condition = spec?.match ?? "";
+  // A contact method rejects an event without fields if `match` fails, and gives the error as the reason.
+  const isOpen = matched.kind === "error" || (isOnCall && acting !== undefined && "why" in matched);
+  const openCondition = (isOpen && condition) || via?.recipient.openCondition;
   return {
+    ...(openCondition && { openCondition }),
     topic,
     handler: id,
     kind,

@@ -129,7 +129,8 @@ function unknownKindFindings({ members }: DoctorReport): readonly Problem[] {
 }
 
 function lossFinding(problem: string): Problem {
-  return { from: "all", to: "all", check: "receiver", problem, advice: HEALTH_LOSS_ADVICE };
+  const code = "health-alerts-lost";
+  return { from: "all", to: "all", check: "receiver", code, problem, advice: HEALTH_LOSS_ADVICE };
 }
 
 /** Returns one finding per reason, because a single task can leave thousands of alerts. */

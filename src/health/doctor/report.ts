@@ -111,6 +111,8 @@ export interface Problem {
   readonly advice: string;
   /** Set on a note about something that may be over. */
   readonly past?: boolean;
+  /** Set on a finding that a client has to recognize. */
+  readonly code?: "health-alerts-lost";
   /** Set on a note that the readiness report lists as information. */
   readonly mayBeIntended?: boolean;
 }

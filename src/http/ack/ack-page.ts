@@ -7,6 +7,7 @@ import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
 import { ACK_PATH } from "#domain/http/ack-path.ts";
 import { latestSuffix } from "#domain/latest-values.ts";
 import { pageTitle } from "#domain/page-title.ts";
+import { answeredBy } from "#domain/snooze.ts";
 import {
   type AckView,
   beganAt,
@@ -224,7 +225,9 @@ function alertList(
       const title = text(titleOf([alert])) + latestOf([alert], services);
       const level = levelName(state.level).toLowerCase();
       const who =
-        ack && assignees.size > 1 ? ` <small>acknowledged by ${nameOf(ack, names)}</small>` : "";
+        ack && assignees.size > 1
+          ? ` <small>${answeredBy(nameOf(ack, names), ack.isSnooze)}</small>`
+          : "";
       return `<li>${levelIcon(level)}<span class="unseen">${level}</span><p>${url === "" ? title : `<a href="${token}">${title}</a>`}${who}</p></li>`;
     });
   const list = (some: readonly string[]): string =>

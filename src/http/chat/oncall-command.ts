@@ -2,6 +2,7 @@
 
 import { INFO } from "#alert/level.ts";
 import { followUpText } from "#domain/manual-pages.ts";
+import { answeredBy } from "#domain/snooze.ts";
 import { plainText, type Reply, type SlashCommand } from "#handlers/chat/slack-commands.ts";
 import { SLACK_MARKUP } from "#handlers/message/text.ts";
 import { findAlerts } from "#incidents/list/find-alerts.ts";
@@ -151,7 +152,9 @@ async function listAlerts({ args, person, services }: Call): Promise<Reply> {
     const { acknowledged, level, message, silence, title } = show(alert, undefined, undefined);
     const notes = [
       `since ${timeFor(person, Math.round(alert.beganMs))}`,
-      ...(acknowledged ? [`acknowledged by ${nameOf(acknowledged.user, services)}`] : []),
+      ...(acknowledged
+        ? [answeredBy(nameOf(acknowledged.user, services), acknowledged.snoozed)]
+        : []),
       ...(silence ? ["silenced"] : []),
     ];
     const text = truncate((title ?? message).replaceAll(/\s+/g, " "), TITLE_LENGTH);

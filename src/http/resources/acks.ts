@@ -157,6 +157,7 @@ export function ackJson(ack: Acknowledgement): Sent<Ack> {
     verified: isVerified,
     since: shown(at),
     until: until === undefined ? null : shown(until),
+    snoozed: ack.isSnooze,
     comment,
     asked: asked === undefined ? null : { handler: asked.handler, since: shown(asked.at) },
     ended,

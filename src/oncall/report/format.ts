@@ -4,6 +4,7 @@ import type { HistoryAssignee } from "#alert/history/entry.ts";
 import type { Coverage } from "#alert/history/ports.ts";
 import { levelName } from "#alert/level.ts";
 import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
+import { answeredBy } from "#domain/snooze.ts";
 import { formatList } from "#lib/formats/readable.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
@@ -164,8 +165,9 @@ export function formatResponse(
   const handover = names.size === 0 ? "" : `, ${how} ${[...names].join(", then ")}`;
   const count = alerts.filter((one) => one.assignee !== undefined).length;
   const part = count < alerts.length ? `${count} of ${alerts.length} alerts ` : "";
-  if (assignee.isKept) return `${part}still acknowledged by ${shown(assignee)}${handover}`;
-  return `${part}acknowledged by ${shown(assignee)} after ${lengthText(assignee.atMs - pagedMs)}${handover}`;
+  const answer = answeredBy(shown(assignee), assignee.isSnooze);
+  if (assignee.isKept) return `${part}still ${answer}${handover}`;
+  return `${part}${answer} after ${lengthText(assignee.atMs - pagedMs)}${handover}`;
 }
 
 /** Returns the notes without their authors, one per line. */

@@ -3,6 +3,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEvent, Mark } from "#api/history.ts";
 import { pageTitle } from "#domain/page-title.ts";
+import { answeredBy } from "#domain/snooze.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { type ApiError, listHistory } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
@@ -113,8 +114,8 @@ function Line({ event }: { event: HistoryEvent }) {
       </div>
       <span class="counts">
         {notified !== "" && <Name>{notified}</Name>}
-        {event.acknowledged?.map(({ user }) => (
-          <small key={user}>acknowledged by {escapeHidden(user)}</small>
+        {event.acknowledged?.map(({ snoozed, user }) => (
+          <small key={user}>{answeredBy(escapeHidden(user), snoozed)}</small>
         ))}
         {failed !== "" && <small class="failure">{escapeHidden(failed)} failed</small>}
       </span>

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { RESPONSE_CACHE_MS } from "#http/limits.ts";
 import { accessibilityViolations, browserMissing, openPage } from "#scripts/lab/browser.ts";
 import { openUiFixture, type UiFixture } from "./fixture.ts";
+import { screenshots } from "./screenshots.ts";
 
 const missing = browserMissing();
 const TASK =
@@ -127,14 +128,81 @@ describe.skipIf(missing !== undefined)(`changes ${missing ?? ""}`, () => {
     await submit(other);
     await other.getByText("Someone else changed this while you were editing.").waitFor();
     expect(await other.getByLabel("Comment").inputValue()).toBe("second");
-    // The list would close the form of an expired silence.
+    // A poll would replace the button.
     await other.route(/\/alerts\/silences(\?|$)/, (route) =>
       route.request().method() === "GET" ? undefined : route.continue(),
     );
     await api(`DELETE ${path}`);
     await other.getByRole("button", { name: "Overwrite" }).click();
-    await other.getByText("Someone else deleted this").waitFor();
+    await other.getByText("This silence has ended").waitFor();
     expect((await api("GET /alerts/silences?status=active")).silences).toEqual([]);
+  });
+
+  test("a silence's form keeps its text, and says why, when someone else changes the matchers", async () => {
+    const silence = (value, more = {}) =>
+      api("POST /alerts/silences", {
+        matchers: [{ name: "topic", value }],
+        duration: "1h",
+        author: "eva",
+        ...more,
+      });
+    const { id } = await silence("narrow");
+    const page = await open("silences");
+    await page.getByRole("button", { name: /^Edit.*narrow/ }).click();
+    await page.getByLabel("Comment").fill("mine");
+    const theirs = await silence("wide", { replaces: id });
+    await page.getByText("someone else has replaced it").waitFor();
+    expect(await page.getByLabel("Comment").inputValue()).toBe("mine");
+    await screenshots(page, "silence-replaced");
+    const active = async () => (await api("GET /alerts/silences?status=active")).silences;
+    expect(await active()).toMatchObject([{ id: theirs.id }]);
+    await page.getByRole("button", { name: "Cancel" }).click();
+    await page.getByRole("heading", { name: /^Expired/ }).waitFor();
+    await api(`DELETE /alerts/silences/${theirs.id}`);
+  });
+
+  test("the rule editor follows the server until it is edited, keeps another user's status, and can recreate a deleted rule", async () => {
+    const script = (comment) => `// ${comment}\ndbrp "t"."a"\nstream|from().measurement('x')\n`;
+    await api("POST /tasks", { id: "followed", status: "enabled", script: script("first") });
+    const stored = () => api("GET /tasks/followed?script-format=raw");
+    const page = await open("editor?id=followed");
+    const type = async (text) => {
+      await page.getByRole("textbox", { name: "Script" }).click();
+      await page.keyboard.press("Control+Home");
+      await page.keyboard.insertText(text);
+    };
+    await page.getByText("// first").waitFor();
+    await api("PATCH /tasks/followed", { script: script("second") });
+    await page.getByText("// second").waitFor();
+    await type("// mine\n");
+    await api("PATCH /tasks/followed", { status: "disabled" });
+    await click(page, "Save");
+    await click(page, "Save changes");
+    await page.getByRole("form", { name: "Save" }).waitFor({ state: "detached" });
+    expect(await stored()).toMatchObject({
+      status: "disabled",
+      script: `// mine\n${script("second")}`,
+    });
+    expect(await page.getByText("unsaved changes").count()).toBe(0);
+
+    await type("// again\n");
+    await api("DELETE /tasks/followed");
+    await page.getByText("Someone else deleted this").waitFor();
+    await screenshots(page, "rule-deleted");
+    await click(page, "Create it again");
+    await click(page, "Save");
+    await click(page, "Create rule");
+    await page.waitForURL(/#task\?id=followed/);
+    expect((await stored()).script).toStartWith("// again\n// mine");
+  });
+
+  test("a form says what is missing, and History says that it ignores an end before the start", async () => {
+    const page = await open("history?from=2026-01-02T00:00:00Z&to=2026-01-01T00:00:00Z");
+    await page.getByText("The end must be after the start.").waitFor();
+    await screenshots(page, "history-range");
+    await page.goto(`${world.daemon.url}/#rota`);
+    await page.getByText("Add at least one participant.").waitFor();
+    await screenshots(page, "rota-empty");
   });
 
   test("a page that is reopened after another user's edit shows that edit, and does not undo it", async () => {
@@ -157,7 +225,15 @@ describe.skipIf(missing !== undefined)(`changes ${missing ?? ""}`, () => {
     await page.reload();
     await page.getByRole("button", { name: "Snooze…" }).click();
     await page.getByRole("button", { name: /^Snooze until 08:00 \(.+\)$/ }).click();
+    await page.getByText(/^Snoozed by you until/).waitFor();
+    await screenshots(page, "snoozed");
+    const trace = JSON.stringify(await api("GET /alerts/topics/disk/events/full/trace"));
+    expect(trace).toContain("snoozed by eva");
+    expect(trace).not.toMatch(/acknowledged by/i);
+    const { events } = await api("GET /alerts/history?topic=disk");
+    expect(events[0].acknowledged).toMatchObject([{ user: "eva", snoozed: true }]);
     await page.getByRole("button", { name: "Acknowledge instead" }).click();
+    await page.getByText(/^Acknowledged by you at/).waitFor();
     await page.getByText("eva acknowledged", { exact: true }).waitFor();
     await api("POST /alerts/acks", { alerts, user: "eva", duration: "2s" });
     await page.getByText("eva snoozed it for 2 s").waitFor();
