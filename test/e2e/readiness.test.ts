@@ -659,6 +659,9 @@ test("a severity that no list or route names is information", async () => {
     "/api/v2/alerts",
     severities.map((severity) => ({ labels: { alertname: "Posted", severity } })),
   );
+  await api("POST", "config/prometheus/default", {
+    set: { enabled: true, url: `${receiverUrl}prometheus` },
+  });
   const script = `batch|queryProm('up == 0').every(1h).label('alertname', 'Down').label('severity', 'P9')
     |alert().warn(lambda: TRUE).topic('prometheus')`;
   await api("POST", "tasks", {

@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Browser, Page } from "playwright-core";
 import { browserMissing, openBrowser } from "#scripts/lab/browser.ts";
+import { addAdmin } from "#scripts/lab/lab.ts";
 import { anonymousFetch } from "#scripts/lab/operator.ts";
 import { until } from "#test/support/until.ts";
 import { getJson, TestCluster } from "../../../scripts/lab/cluster-lab.ts";
@@ -192,7 +193,7 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await process.kill();
     process.launch = WITH_USERS;
     await process.start();
-    await api(2, "POST", "/users", { name: "ann", password: "long-secret", type: "admin" });
+    addAdmin(process.url, "ann", "long-secret");
     proxy.target = process.url;
     proxy.isAnonymous = true;
     const page = await browser.newPage();

@@ -14,10 +14,11 @@ import {
 import { BINARY } from "#scripts/lab/lab.ts";
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
-import { prometheusMissing, promtool } from "#test/support/prometheus/real-prometheus.ts";
+import { missingProgram } from "#scripts/lab/real-server.ts";
+import { promtool } from "#test/support/prometheus/real-prometheus.ts";
 import { until } from "#test/support/until.ts";
 
-const missing = browserMissing() ?? prometheusMissing();
+const missing = browserMissing() ?? missingProgram("promtool");
 
 const FILE = `# Owned by the storage team.
 groups:

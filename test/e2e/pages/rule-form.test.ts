@@ -24,7 +24,8 @@ describe.skipIf(missing !== undefined)(`the rule form ${missing ?? ""}`, () => {
   let browser: Browser;
 
   beforeAll(async () => {
-    [daemon, browser] = await Promise.all([startLone({ directory }), openBrowser()]);
+    const sections = "[[prometheus]]\nenabled = false";
+    [daemon, browser] = await Promise.all([startLone({ directory, sections }), openBrowser()]);
     const lines = ["cpu", "http_response", "net"].flatMap((input) =>
       new TelegrafAgent(input, "web1").gather(Date.now()),
     );
