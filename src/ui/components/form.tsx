@@ -57,14 +57,20 @@ export function RadioGroup<T>({ legend, options, value, onChange, children }: Ra
   );
 }
 
-/** Returns a form's submit handler, and the error of the last attempt that failed. */
-export function useSubmit(send: () => Promise<void>) {
-  const [errorText, setErrorText] = useState("");
+/** Returns the handler of a form or button that edits no definition, and the last attempt's error. */
+export function useSubmit(
+  send: () => Promise<void>,
+  describe = (error: ApiError) => error.message,
+) {
+  const [state, setState] = useState({ errorText: "", isBusy: false });
   const submit = (event: Event): void => {
     event.preventDefault();
-    send().catch(({ message }: ApiError) => setErrorText(message));
+    setState({ errorText: "", isBusy: true });
+    void send()
+      .then(() => "", describe)
+      .then((errorText) => setState({ errorText, isBusy: false }));
   };
-  return { errorText, submit };
+  return { ...state, submit };
 }
 
 export function FormError({ prefix, text }: { prefix: string; text: string }) {

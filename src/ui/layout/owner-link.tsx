@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { ResponseBody } from "#api/endpoints.ts";
 import { PASSWORD_LENGTH_MIN } from "#domain/passwords.ts";
 import { type ApiError, call, setConnectionState } from "../api/api.ts";
-import { InputField } from "../components/form.tsx";
+import { InputField, useSubmit } from "../components/form.tsx";
 import { setTitle } from "../components/title.ts";
 
 interface Props {
@@ -61,18 +61,12 @@ export function OwnerLink({ secret, onDone }: Props) {
 function FirstAdmin({ onDone }: Pick<Props, "onDone">) {
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
-  const [errorText, setErrorText] = useState("");
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
+  const { errorText, submit } = useSubmit(async () => {
     const body = { name: name.trim(), password };
-    try {
-      await call("POST /users", { body: { ...body, type: "admin" } });
-      await call("POST /sessions", { body });
-      onDone();
-    } catch (error) {
-      setErrorText(`Could not create the administrator: ${(error as ApiError).message}.`);
-    }
-  };
+    await call("POST /users", { body: { ...body, type: "admin" } });
+    await call("POST /sessions", { body });
+    onDone();
+  });
   return (
     <main class="sign-in">
       <h1>Create the first administrator</h1>
@@ -97,7 +91,7 @@ function FirstAdmin({ onDone }: Pick<Props, "onDone">) {
         />
         {errorText !== "" && (
           <p class="failure" role="alert">
-            {errorText}
+            Could not create the administrator: {errorText}.
           </p>
         )}
         <button type="submit" class="primary">

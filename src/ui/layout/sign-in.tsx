@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Session } from "#api/users.ts";
 import { type ApiError, call, setConnectionState } from "../api/api.ts";
-import { InputField } from "../components/form.tsx";
+import { InputField, useSubmit } from "../components/form.tsx";
 import { setTitle } from "../components/title.ts";
 
 interface Props {
@@ -17,23 +17,16 @@ export function SignIn({ session, isExpired, onDone }: Props) {
   const signOn = session?.["sign-on"];
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
-  const [errorText, setErrorText] = useState("");
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => {
     setTitle("Sign in");
     field.current?.focus();
   }, []);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await call("POST /sessions", { body: { name, password } });
-      setConnectionState("connected");
-      onDone();
-    } catch (error) {
-      setPassword("");
-      setErrorText(formatError(error as ApiError));
-    }
-  };
+  const { errorText, submit } = useSubmit(async () => {
+    await call("POST /sessions", { body: { name, password } }).finally(() => setPassword(""));
+    setConnectionState("connected");
+    onDone();
+  }, formatError);
   return (
     <main class="sign-in">
       <h1>Sign in to Kapacitor</h1>

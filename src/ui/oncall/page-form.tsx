@@ -6,8 +6,8 @@ import { followUpText } from "#domain/manual-pages.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useOwnName } from "../api/user.ts";
-import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
-import { Dropdown } from "../components/form.tsx";
+import { ErrorMessage } from "../components/action-runner.tsx";
+import { Dropdown, useSubmit } from "../components/form.tsx";
 import { formatDuration } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
@@ -67,37 +67,31 @@ export function PageForm({
 }) {
   const [message, setMessage] = useState(about?.message ?? "");
   const [chosen, choose] = useState("");
-  const [isSending, setSending] = useState(false);
   const [sent, setSent] = useState<SentPage>();
   const { name: user } = useOwnName();
-  const { errorText, runAction } = useActionRunner(() => setSending(false));
   const form = useRef<HTMLFormElement>(null);
   // On a phone, the form of an incident opens below the screen.
   useEffect(() => {
     if (about) form.current?.scrollIntoView({ block: "center" });
   }, []);
-  if (targets.length === 0) return null;
   // Whoever asks for help is usually on call, so the first rota would page them.
   const preset = about && targets.length > 1 ? undefined : targets[0];
   const target = targets.find((one) => keyOf(one) === chosen) ?? preset;
   const name = escapeHidden(target?.name ?? "");
-  const send = (event: Event): void => {
-    event.preventDefault();
+  const { errorText, isBusy, submit } = useSubmit(async () => {
     if (target === undefined) return;
-    setSending(true);
-    void runAction(`Could not page ${name}`, async () => {
-      const page = await call("POST /oncall/pages", {
-        body: { [target.kind]: target.id, message, user, ...(about && { link: about.link }) },
-      });
-      setSent({ ...page, target, at: Date.now() });
-      setMessage(about?.message ?? "");
+    const page = await call("POST /oncall/pages", {
+      body: { [target.kind]: target.id, message, user, ...(about && { link: about.link }) },
     });
-  };
+    setSent({ ...page, target, at: Date.now() });
+    setMessage(about?.message ?? "");
+  });
+  if (targets.length === 0) return null;
   return (
-    <form class="narrow page-form" ref={form} onSubmit={send}>
+    <form class="narrow page-form" ref={form} onSubmit={submit}>
       <h2 class="part">Page now</h2>
       {about && <p class="aside">The page links to this incident, and does not reassign it.</p>}
-      <ErrorMessage text={errorText} />
+      <ErrorMessage text={errorText && `Could not page ${name}: ${errorText}`} />
       <p class="go lonely">
         {targets.length > 1 && (
           <Dropdown label="Recipient" value={target ? keyOf(target) : ""} onChange={choose}>
@@ -122,7 +116,7 @@ export function PageForm({
             onInput={({ currentTarget }) => setMessage(currentTarget.value)}
           />
         </label>
-        <button type="submit" class="act" disabled={isSending || target === undefined}>
+        <button type="submit" class="act" disabled={isBusy || target === undefined}>
           Page {name}
         </button>
       </p>

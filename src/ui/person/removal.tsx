@@ -1,13 +1,13 @@
 /** Lists what ends when a colleague leaves, and ends all of it after one confirmation. */
 
-import { useState } from "preact/hooks";
 import type { Preconditions } from "#api/client.ts";
 import type { Person } from "#api/oncall.ts";
 import { call, ifUnchanged } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { usePermits, useUserName } from "../api/user.ts";
 import { ifAsShown } from "../changes/if-as-shown.ts";
-import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ErrorMessage } from "../components/action-runner.tsx";
+import { useSubmit } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { Loading } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -111,21 +111,18 @@ export function Removal({ person, close }: { person: Person; close: () => void }
     loadError,
     refresh,
   } = usePolled(`removal ${id}`, (signal) => planOf(id, endsSignIn, signal), EVERY_MS);
-  const [isBusy, setBusy] = useState(false);
-  const { errorText, runAction } = useActionRunner(() => setBusy(false));
-  if (plan === undefined) return <Loading what="what would end" loadError={loadError} />;
-  const remove = (): Promise<void> =>
-    runAction(`Could not delete ${name}`, async () => {
-      setBusy(true);
-      try {
-        const headers = await ifPersonAsShown(person);
-        for (const { run } of plan.steps) await run?.(headers);
-      } catch (error) {
-        refresh();
-        throw error;
-      }
+  const { errorText, isBusy, submit } = useSubmit(
+    async () => {
+      const headers = await ifPersonAsShown(person);
+      for (const { run } of plan?.steps ?? []) await run?.(headers);
       location.hash = "#oncall";
-    });
+    },
+    ({ message }) => {
+      refresh();
+      return `Could not delete ${name}: ${message}`;
+    },
+  );
+  if (plan === undefined) return <Loading what="what would end" loadError={loadError} />;
   return (
     <section class="narrow removal" aria-label="Confirm the deletion">
       <h2 class="part">
@@ -156,7 +153,7 @@ export function Removal({ person, close }: { person: Person; close: () => void }
           type="button"
           class="act danger"
           disabled={isBusy || plan.obstacles.length > 0}
-          onClick={remove}
+          onClick={submit}
         >
           Yes, delete
         </button>

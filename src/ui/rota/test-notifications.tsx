@@ -3,9 +3,10 @@
 import { useRef, useState } from "preact/hooks";
 import type { Person, TestNotification } from "#api/oncall.ts";
 import { withNames } from "#domain/gap-text.ts";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
+import { useSubmit } from "../components/form.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -22,23 +23,14 @@ interface Props {
 export function TestNotifications({ rota, people, close }: Props) {
   const [sent, setSent] = useState<readonly TestNotification[]>();
   const [warnings, setWarnings] = useState<readonly string[]>([]);
-  const [isBusy, setBusy] = useState(false);
-  const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLButtonElement>(null);
   useRestoreFocus();
   useInitialFocus(() => first.current);
-  const send = async (): Promise<void> => {
-    setBusy(true);
-    try {
-      const response = await call("POST /rotas/:id/rehearse", { params: { id: rota } });
-      setSent(response.sent);
-      setWarnings(response.warnings ?? []);
-      setErrorText("");
-    } catch (error) {
-      setErrorText(`Could not send the tests: ${(error as ApiError).message}`);
-    }
-    setBusy(false);
-  };
+  const { errorText, isBusy, submit } = useSubmit(async () => {
+    const response = await call("POST /rotas/:id/rehearse", { params: { id: rota } });
+    setSent(response.sent);
+    setWarnings(response.warnings ?? []);
+  });
   const failed = sent?.filter(({ error }) => error !== undefined) ?? [];
   return (
     <section
@@ -61,7 +53,7 @@ export function TestNotifications({ rota, people, close }: Props) {
           <b class="failure">{pluralize(failed.length, "test")} failed.</b>
         )}
       </p>
-      <ErrorMessage text={errorText} />
+      <ErrorMessage text={errorText && `Could not send the tests: ${errorText}`} />
       {warnings.map((text) => (
         <ErrorMessage key={text} text={`${withNames(text, people)}.`} />
       ))}
@@ -89,7 +81,7 @@ export function TestNotifications({ rota, people, close }: Props) {
       )}
       <p class="go">
         {sent === undefined && (
-          <button type="button" class="act" ref={first} disabled={isBusy} onClick={send}>
+          <button type="button" class="act" ref={first} disabled={isBusy} onClick={submit}>
             Send now
           </button>
         )}

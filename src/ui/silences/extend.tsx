@@ -1,10 +1,10 @@
 /** Extends the silences of a batch in place. */
 
 import { useRef, useState } from "preact/hooks";
-import { type ApiError, call } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { ifAsShown } from "../changes/if-as-shown.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
-import { FormButtons, FormError } from "../components/form.tsx";
+import { FormButtons, FormError, useSubmit } from "../components/form.tsx";
 import { formatFutureTime } from "../components/format.ts";
 import type { Batch } from "./batches.ts";
 import { LENGTHS, type Length } from "./draft.ts";
@@ -12,41 +12,30 @@ import { Lengths } from "./lengths.tsx";
 
 interface Props {
   readonly batch: Batch;
-  readonly isSending: boolean;
-  /** Called with true when the request starts, and with false if it fails. */
-  readonly onSend: (isSent: boolean) => void;
   readonly onDone: () => void;
   readonly onCancel: () => void;
 }
 
-export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
+export function Extend({ batch, onDone, onCancel }: Props) {
   useRestoreFocus();
   const [silence] = batch;
   const [isFixed, setIsFixed] = useState(false);
   const ends = Date.parse(silence.ends);
   const [length, setLength] = useState<Length>(LENGTHS[1]);
-  const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
   useInitialFocus(() => form.current?.querySelector<HTMLElement>(".primary"));
   const end = length.end(ends);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    onSend(true);
-    try {
-      const params = { id: silence.id };
-      const read = () => call("GET /alerts/silences/:id", { params });
-      await call("PATCH /alerts/silences/:id", {
-        params,
-        headers: await ifAsShown(silence, read, (one) => one.ends),
-        query: { batch: true },
-        body: { ends: new Date(end).toISOString(), ...(isFixed && { "end-with-alerts": false }) },
-      });
-      onDone();
-    } catch (error) {
-      onSend(false);
-      setErrorText((error as ApiError).message);
-    }
-  };
+  const { errorText, isBusy, submit } = useSubmit(async () => {
+    const params = { id: silence.id };
+    const read = () => call("GET /alerts/silences/:id", { params });
+    await call("PATCH /alerts/silences/:id", {
+      params,
+      headers: await ifAsShown(silence, read, (one) => one.ends),
+      query: { batch: true },
+      body: { ends: new Date(end).toISOString(), ...(isFixed && { "end-with-alerts": false }) },
+    });
+    onDone();
+  });
   return (
     <form
       class="silence extend"
@@ -65,7 +54,7 @@ export function Extend({ batch, isSending, onSend, onDone, onCancel }: Props) {
       <FormError prefix="Could not extend the silence" text={errorText} />
       <FormButtons
         action={`Silence until ${formatFutureTime(end)}`}
-        disabled={isSending || (end <= Date.now() && "Choose an end in the future.")}
+        disabled={isBusy || (end <= Date.now() && "Choose an end in the future.")}
         onCancel={onCancel}
       />
     </form>

@@ -140,9 +140,6 @@ export function SilencesPage({ route }: { route: Route }) {
   );
 }
 
-/** In `sending` and `sent` the actions are hidden, because the silence is being replaced. */
-type Extending = "no" | "asked" | "sending";
-
 interface LineProps {
   readonly batch: Batch;
   readonly covered: number;
@@ -155,7 +152,7 @@ interface LineProps {
 
 function SilenceLine({ batch, covered, now, refresh, end, isEditing, setEditing }: LineProps) {
   const [silence] = batch;
-  const [extending, setExtending] = useState<Extending>("no");
+  const [isExtending, setExtending] = useState(false);
   const { status, matchers, author, comment } = silence;
   const [starts, ends] = [Date.parse(silence.starts), Date.parse(silence.ends)];
   const wait =
@@ -193,7 +190,7 @@ function SilenceLine({ batch, covered, now, refresh, end, isEditing, setEditing 
         <Time at={starts} /> – <Time at={ends} />
         <small>{wait}</small>
       </span>
-      {status === "expired" || extending === "sending" ? (
+      {status === "expired" ? (
         <span />
       ) : (
         <span class="go">
@@ -211,8 +208,8 @@ function SilenceLine({ batch, covered, now, refresh, end, isEditing, setEditing 
             <button
               type="button"
               class="link"
-              aria-expanded={extending === "asked"}
-              onClick={() => setExtending(extending === "asked" ? "no" : "asked")}
+              aria-expanded={isExtending}
+              onClick={() => setExtending(!isExtending)}
             >
               Extend<span class="unseen"> {escapeHidden(name)}</span>
             </button>
@@ -231,14 +228,12 @@ function SilenceLine({ batch, covered, now, refresh, end, isEditing, setEditing 
       {isEditing && (
         <ManualSilenceForm edited={silence} close={() => setEditing(false)} refresh={refresh} />
       )}
-      {(extending === "asked" || extending === "sending") && (
+      {isExtending && (
         <Extend
           batch={batch}
-          isSending={extending === "sending"}
-          onCancel={() => setExtending("no")}
-          onSend={(isSent) => setExtending(isSent ? "sending" : "asked")}
+          onCancel={() => setExtending(false)}
           onDone={() => {
-            setExtending("no");
+            setExtending(false);
             refresh();
           }}
         />

@@ -4,8 +4,8 @@ import { useEffect, useState } from "preact/hooks";
 import { checkNewPassword } from "#domain/passwords.ts";
 import { changePassword } from "../api/api.ts";
 import { useUserName } from "../api/user.ts";
-import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
-import { InputField } from "../components/form.tsx";
+import { ErrorMessage } from "../components/action-runner.tsx";
+import { InputField, useSubmit } from "../components/form.tsx";
 import { setTitle } from "../components/title.ts";
 
 const FIELDS = [
@@ -20,11 +20,10 @@ export function PasswordPage() {
   const name = useUserName();
   const [typed, setTyped] = useState(EMPTY);
   const [isDone, setDone] = useState(false);
-  const { errorText, runAction } = useActionRunner(() => {});
   useEffect(() => {
     setTitle("Change password");
   }, []);
-  const save = async (): Promise<void> => {
+  const { errorText, submit } = useSubmit(async () => {
     const { current, password, repeated } = typed;
     setDone(false);
     if (password !== repeated) throw new Error("the new passwords do not match");
@@ -32,15 +31,9 @@ export function PasswordPage() {
     await changePassword(name, current, password);
     setTyped(EMPTY);
     setDone(true);
-  };
+  });
   return (
-    <form
-      class="now own-form"
-      onSubmit={(event) => {
-        event.preventDefault();
-        void runAction("Could not change the password", save);
-      }}
-    >
+    <form class="now own-form" onSubmit={submit}>
       <h1>Change password</h1>
       {FIELDS.map(([key, label, autoComplete]) => (
         <InputField
@@ -53,7 +46,7 @@ export function PasswordPage() {
           onChange={(value) => setTyped({ ...typed, [key]: value })}
         />
       ))}
-      <ErrorMessage text={errorText} />
+      <ErrorMessage text={errorText && `Could not change the password: ${errorText}`} />
       <p class="go">
         <button type="submit" class="primary">
           Change password
