@@ -86,8 +86,6 @@ export function useForm<Saved extends object, Draft extends object, Value extend
   const adopt = (newer: Saved): void => {
     setOwn({ base: newer, draft: draftOf(newer) });
     setLatest(newer);
-    // The form may have been left during a save.
-    kept.delete(keptAs ?? "");
   };
   const change = (more: Partial<Draft> = {}): void => {
     setErrorText("");
@@ -116,8 +114,11 @@ export function useForm<Saved extends object, Draft extends object, Value extend
     try {
       const current = await readCurrent();
       const value = merged(from, wanted, current);
-      if (value === undefined) setOwn((now = followed) => ({ ...now, isEdited: true }));
       const written = value && (await write(value, ifUnchanged(current), current));
+      // A conflict is shown only for an edited form.
+      setOwn((now = followed) => ({ ...now, isEdited: value === undefined }));
+      // The write may have left the page.
+      if (value) kept.delete(keptAs ?? "");
       if (written) adopt(written);
     } catch (error) {
       setErrorText((error as ApiError).message);

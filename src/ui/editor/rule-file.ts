@@ -30,10 +30,7 @@ export async function ruleFileOf(
 }
 
 /** Fetches the current version of what was opened: a task, or its rule file. */
-export async function readRule({
-  id,
-  ruleFile,
-}: Pick<SavedTask, "id" | "ruleFile">): Promise<SavedTask> {
+export async function readRule({ id, ruleFile }: SavedTask): Promise<SavedTask> {
   const task = await call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" } });
   return withRuleFile(task, ruleFile && (await ruleFileOf(task)));
 }

@@ -76,9 +76,12 @@ export function SaveForm(props: Props) {
         ? call(current ? "PATCH /tasks/:id" : "POST /tasks", request)
         : saveTaskForTeam(team, id, request.body, current?.modified));
     }
-    form.adopt(await readRule({ id: shown }));
-    onClose();
-    if (isRuleFile || !current) location.hash = linkTo("task", { id: shown });
+    if (isRuleFile || !current) {
+      location.hash = linkTo("task", { id: shown });
+      return undefined;
+    }
+    // The response contains the reformatted script.
+    return readRule(current).finally(onClose);
   });
   return (
     <form
