@@ -76,7 +76,12 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     await page.goto(`${daemon.url}/#editor`);
     await page.getByLabel("Prometheus metrics").check();
     await page.getByRole("textbox", { name: "Metric or PromQL expression" }).click();
+    // Until the server has said that this is a Prometheus rule, the summary is checked as a script's.
+    const isRule = page.waitForResponse(
+      async (one) => one.url().endsWith("/rule-form") && (await one.json()).format === "rule",
+    );
     await page.keyboard.insertText("disk_used");
+    await isRule;
     const fields = {
       Threshold: "80",
       "For (minutes)": "5",
