@@ -28,6 +28,11 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     ],
   ],
   [
+    "a plain handler misses a short critical when one member dies and the next is offline",
+    "reference/clocks 514011380 --members 3",
+    ["1 lost, 0 false: threshold c"],
+  ],
+  [
     "a reply to a replaced process exceeds udp-packet-max",
     "cluster/membership 110163",
     ["A6 at 16.919 s, member 0: datagram of 553 bytes"],

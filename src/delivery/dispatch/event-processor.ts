@@ -59,7 +59,7 @@ export class EventProcessor {
     }
     const known =
       levels.evaluated(event) ?? (isShared ? levels.findPredecessor(event)?.level : undefined);
-    keepFinished(this.#context, event, this.#deps.selector.isResuming);
+    keepFinished(this.#context, event);
     const stored = topics.record(event, order, isShared);
     const previousLevel = known ?? stored;
     this.#begin(event, previousLevel);

@@ -16,18 +16,18 @@ import { TIMER_TOLERANCE_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { FullContext } from "../reconcile/context.ts";
+import type { GroupedAlert } from "../routes/alert-groups.ts";
 import type { GroupTarget } from "../routes/planned-alerts.ts";
 
-/** Call it before `end` is recorded. `isResuming` is true shortly after a start or a stall. */
-export function keepFinished(context: FullContext, end: RaisedEvent, isResuming: boolean): void {
+/** Call it before `end` is recorded. */
+export function keepFinished(context: FullContext, end: RaisedEvent): void {
   const { clock, records, registry, routing, topics } = context;
   const before = topics.event(end.topic, end.id);
   if (before === undefined || before.level <= end.level || !end.recoverable || end.caughtUpFor)
     return;
   const nowMs = clock.now().ms;
-  const isFromData = end.fieldTypes !== undefined;
   const raisedAtMs = raisedMs(end, nowMs);
-  const isLate = isFromData && raisedAtMs - causedMs(end) > PROCESS_PAUSE_MS;
+  const isLate = raisedAtMs - causedMs(end) > PROCESS_PAUSE_MS;
   const isBackfill = raisedAtMs - causedMs(end) >= OVERDUE_AGE_MAX_MS;
   const firing = firingOf(
     end.topic,
@@ -37,26 +37,21 @@ export function keepFinished(context: FullContext, end: RaisedEvent, isResuming:
     nowMs,
   );
   // A sender's clock can be slow, so late data gives only the incident's length.
-  const endMsOf = ({ escalation }: LogRecord): number => {
-    const byLength = (escalation?.sinceMs ?? 0) + lengthOf(firing.whole.period);
+  const endMsOf = (record: LogRecord): number => {
+    const sinceMs = record.escalation?.sinceMs ?? record.log.handler?.groups?.waitsSinceMs(record);
+    const byLength = (sinceMs ?? 0) + lengthOf(firing.whole.period);
     return isLate ? Math.min(raisedAtMs, Math.max(causedMs(end), byLength)) : raisedAtMs;
   };
 
-  const { routeGroups } = routing.turns ?? {};
-  // A rejected alert is not kept, because it could make the group's later messages fail too.
-  const isFailing = ({ handler, record }: GroupTarget): boolean =>
-    handler.connection === "cut off" ||
-    (record.failure === "failed" && record.entry.sentMs < firing.whole.period.fromMs);
-  routeGroups?.keepFiring(firing.event, firing, isFailing);
-  // A member of a cluster waits for the others before an overdue flush. The firing's own data may be
-  // repeated or inexact, so only the time since it was raised counts.
-  if (isResuming && isLate && before.raisedAt !== undefined) {
-    const known = firingOf(end.topic, before, firing.receivedMs, causedMs(end), nowMs);
-    const isMissed = ({ group, record }: GroupTarget): boolean =>
-      record.coveredMs < firing.receivedMs &&
-      record.entry.sentMs + group.route.groupIntervalMs < end.time.ms;
-    routeGroups?.keepFiring(known.event, known, isMissed);
-  }
+  const isOverdue = ({ group, handler, record }: GroupTarget, alert: GroupedAlert): boolean => {
+    if (handler.connection === "cut off") return true;
+    // A rejected alert is not kept, because it could make the group's later messages fail too.
+    if (record.failure === "refused") return false;
+    if (record.failure && record.entry.sentMs < firing.whole.period.fromMs) return true;
+    const flushMs = nowMs - group.sinceFlushMs(clock.monoMs());
+    return record.coveredMs < alert.changedMs && alert.changedMs <= flushMs;
+  };
+  routing.turns?.routeGroups.keepFiring(firing.event, firing, isOverdue);
 
   for (const handler of registry.of(end.topic)) {
     const record = handler.log.records.get(end.id);
@@ -64,9 +59,8 @@ export function keepFinished(context: FullContext, end: RaisedEvent, isResuming:
       continue;
     if (handler.escalation || handler.groups) {
       if (record.failure?.isRefused && !handler.escalation?.onCall) continue;
-      // Without data, nothing tells when the alert has ended during a stall. Nor does a backfill.
-      if ((!isFromData || isBackfill) && record.sends === 0 && record.failure === undefined)
-        continue;
+      // The alerts of a backfill wait for each delay in real time.
+      if (isBackfill && record.sends === 0 && record.failure === undefined) continue;
       if (leavesAtMs(context, record, handler) + TIMER_TOLERANCE_MS < endMsOf(record))
         for (const one of [record, ...lineOf(context, record)])
           summarizeLate(context, one, [firing]);
@@ -106,9 +100,10 @@ function leavesAtMs(context: FullContext, record: LogRecord, handler: ActiveHand
   const { nowMs } = situation;
   const line = [record, ...lineOf(context, record)];
   const isFirstPage = handler.escalation !== undefined && !line.some((one) => one.isNotified);
-  const dueMs = isFirstPage
-    ? situation.escalateAtMs
-    : raisedMs(event, record.escalation?.queued?.sinceMs ?? nowMs);
+  const eventMs = raisedMs(event, record.escalation?.queued?.sinceMs ?? nowMs);
+  // The record has the alert's newest event, and an earlier one may have begun the wait.
+  const queuedMs = Math.min(eventMs, handler.groups?.waitsSinceMs(record) ?? Infinity);
+  const dueMs = isFirstPage ? situation.escalateAtMs : queuedMs;
   const openMs = Math.max(dueMs, Math.min(knownProgress?.mutedUntilMs ?? 0, nowMs));
   return handler.groups?.firstChanceMs(record, openMs) ?? openMs;
 }

@@ -66,11 +66,6 @@ export class HandlerSelector {
     this.#startedMs = context.clock.now().ms;
   }
 
-  /** See `Reconciler.isResuming`. */
-  get isResuming(): boolean {
-    return this.#deps.reconciler.isResuming;
-  }
-
   /**
    * Returns the keys of the external handlers that get a turn. See `EventSink.accept` for `only`.
    */

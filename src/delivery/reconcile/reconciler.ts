@@ -54,8 +54,7 @@ export class Reconciler {
   readonly #clockJumps: ClockJumpDetector;
   #budget: RetryBudget;
   #budgetAt = 0;
-  /** Monotonic, ms. `undefined` before `open` and after `close`. */
-  #openedAt: number | undefined;
+  #isOpen = false;
   #isScheduled = false;
   #cancelTicks: Cancel | undefined;
 
@@ -71,13 +70,13 @@ export class Reconciler {
 
   /** Call once the handlers are attached and the events from before the restart are queued. */
   open(): void {
-    this.#openedAt = this.#context.clock.monoMs();
+    this.#isOpen = true;
     this.#schedule();
     this.#keepTicking();
   }
 
   close(): void {
-    this.#openedAt = undefined;
+    this.#isOpen = false;
     this.#cancelTicks?.();
     this.#cancelTicks = undefined;
   }
@@ -105,13 +104,6 @@ export class Reconciler {
   drain(): boolean {
     this.#wakeUps.collect();
     return this.#runSlice();
-  }
-
-  /** True shortly after a start or a pause of the process, when due notifications may still wait. */
-  get isResuming(): boolean {
-    const { clock, ownership } = this.#context;
-    const sinceMs = clock.monoMs() - 2 * CATCH_UP_MS;
-    return (this.#openedAt ?? sinceMs) >= sinceMs || ownership.hasStalledSince(sinceMs);
   }
 
   waitsForTick(record: LogRecord): boolean {
@@ -484,7 +476,7 @@ export class Reconciler {
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#openedAt === undefined) return;
+    if (this.#isScheduled || !this.#isOpen) return;
     this.#isScheduled = true;
     const run = (): void => {
       this.#isScheduled = !this.#runSlice();
@@ -495,7 +487,7 @@ export class Reconciler {
 
   /** True when no record is left. */
   #runSlice(): boolean {
-    if (this.#openedAt === undefined) return true;
+    if (!this.#isOpen) return true;
     let left = RECONCILE_SLICE;
     for (const record of this.#dirty) {
       if (left-- === 0) return false;
@@ -506,7 +498,7 @@ export class Reconciler {
   }
 
   #keepTicking(): void {
-    if (this.#cancelTicks !== undefined || this.#openedAt === undefined) return;
+    if (this.#cancelTicks !== undefined || !this.#isOpen) return;
     this.#clockJumps.begin();
     this.#cancelTicks = everyAligned(this.#context.clock, RECONCILE_TICK_MS, () => this.#tick());
   }

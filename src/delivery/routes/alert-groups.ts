@@ -84,6 +84,14 @@ export class AlertGroup {
     return this.timer?.at ?? Number.POSITIVE_INFINITY;
   }
 
+  /** Returns the time since a flush was last due, whether or not it has run. */
+  sinceFlushMs(now: number): number {
+    const { groupIntervalMs } = this.route;
+    if (now >= this.flushAt) return (now - this.flushAt) % groupIntervalMs;
+    const sinceMs = now - this.flushAt + groupIntervalMs;
+    return this.isRunning && sinceMs >= 0 ? sinceMs : Number.POSITIVE_INFINITY;
+  }
+
   /** An empty group keeps its schedule for a moment. */
   get isOver(): boolean {
     return this.alerts.size === 0 && this.flushAt > this.emptiedAt + GROUP_LINGER_MS;

@@ -119,7 +119,11 @@ export class RouteGroups {
    * Makes the groups that would have sent a finished incident send it, although it resolves before
    * their flush. Without `late`, the event sums up missed periods, which skip `group_wait`.
    */
-  keepFiring(event: RaisedEvent, late?: LateFiring, only?: (target: GroupTarget) => boolean): void {
+  keepFiring(
+    event: RaisedEvent,
+    late?: LateFiring,
+    only?: (target: GroupTarget, alert: GroupedAlert) => boolean,
+  ): void {
     const context = this.#context;
     for (const alert of this.grouped(event.topic, event.id, event)) {
       if ((alert.level ?? event.level) !== event.level || !(late || alert.isFiring)) continue;
@@ -127,7 +131,7 @@ export class RouteGroups {
       const period = durations?.period ?? event.past;
       const groups = alert.groups.filter((group) => {
         const { route } = group;
-        if (only && !this.targetsOf(group).some(only)) return false;
+        if (only && !this.targetsOf(group).some((one) => only(one, alert))) return false;
         if (event.caughtUpFor === "delayed" && this.#wasSent(group, alert, event)) return false;
         if (durations) return wasDue(context, event, durations, route.groupWaitMs, route);
         return (

@@ -474,16 +474,29 @@ describe("process pauses", () => {
   };
 
   test("a process that was paused for an hour sends only the alerts that still fire", async () => {
-    const { raise, pass, told, clock } = begin({ after: "15m" });
+    const { raise, pass, told, clock, service } = begin({ after: "15m" });
     await raise(CRITICAL, "over");
     await raise(WARNING, "open");
     await pass(60);
+    const time = { ms: clock.now().ms + 5 * MINUTE * 1000, ns: 0 };
     standStill(clock);
     await pass(2);
-    await raise(OK, "over");
+    service.publish(event({ id: "over", level: OK, time }), "cluster");
+    await quiet();
     expect(told()).toEqual([]);
     await pass(10);
     expect(told()).toEqual([WARNING]);
+  });
+
+  test("an alert that may have fired throughout a pause is sent with its recovery", async () => {
+    const { raise, pass, told, clock } = begin({ after: "15m" });
+    await raise(CRITICAL);
+    await pass(60);
+    standStill(clock);
+    await pass(2);
+    await raise(OK);
+    await pass(10);
+    expect(told()).toEqual([CRITICAL, OK]);
   });
 
   test("after an idle hour, a new alert is sent as soon as the handler's delay has passed", async () => {

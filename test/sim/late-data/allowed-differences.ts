@@ -116,18 +116,6 @@ export const ALLOWED_DIFFERENCES = [
     allow: ({ least }) => ({ least: least - 1, isPunctual: false }),
   },
   {
-    name: "a wrong clock does not show whether an alert has outlasted a wait that ran out in a stall",
-    when: (facts) =>
-      facts.members > 1 &&
-      facts.user === "skewed clock" &&
-      facts.disturbance.startsWith("stall") &&
-      GROUPED.includes(facts.receiver) &&
-      facts.incidents.some(
-        ({ from, to }) => from <= facts.from && from + DELAY > facts.from && to <= facts.to,
-      ),
-    allow: mayMiss,
-  },
-  {
     name: "missed periods ignore group_wait",
     when: (facts) =>
       hasGap(facts) && facts.isSql && GROUPED.includes(facts.receiver) && !isMuted(facts),

@@ -141,3 +141,26 @@ test.each([
     ]);
   },
 );
+
+test.each([
+  ["outlasts the group's wait", 6, "+-"],
+  ["is shorter than the group's wait", 1, ""],
+])(
+  "an incident with an event for each point, while the sender is paused, reaches a digest only if it %s",
+  (_, end, signs) => {
+    const site = new Site(3);
+    const { sim } = site;
+    site.handler("grouped", { group: { by: ["host"], wait: "2s", interval: "30s" } });
+    site.createTask({ script: STREAM });
+    sim.run(12_000);
+    const startMs = Math.floor(serverOf(sim.members[0]).clock.now().ms);
+    for (let second = 0; second < 80; second++) {
+      // This member is the first owner of the topic.
+      if (second === 1) sim.members[2].pause();
+      const line = `m,host=a bad=${Number(second < end)} ${startMs + second * 1_000}`;
+      for (const member of sim.members) if (!member.paused) write(member, [line]);
+      sim.run(1_000);
+    }
+    expect(signsOf(site, "grouped", "a")).toBe(signs);
+  },
+);

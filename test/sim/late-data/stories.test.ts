@@ -418,16 +418,11 @@ test("a rota can be paged needlessly if a member was down when a silence ended",
   expect(actual.messages.rota.map(({ sign }) => sign)).toEqual(["+", "-"]);
 });
 
-test.each(
-  repeats([
-    ["skewed clock", 0],
-    ["ordinary", 2],
-  ]),
-)(
-  "a route misses an incident during a server freeze only if the clocks are skewed (case %#)",
-  (user, count) => {
+test.each(repeats(["skewed clock", "ordinary"]))(
+  "a route gets an incident whose group_wait runs out during a server freeze (%s)",
+  (user) => {
     const { rota, route } = outcomeOf({ ...storyOf(1_310_032, 3), user, bad: [[25, 90]] }).messages;
-    expect([rota.length, route.length]).toEqual([2, count]);
+    expect([rota.length, route.length]).toEqual([2, 2]);
   },
 );
 

@@ -190,6 +190,12 @@ export class Grouper {
     return group;
   }
 
+  /** Returns when the record began to wait for its group, by the wall clock, if it still does. */
+  waitsSinceMs(record: LogRecord): number | undefined {
+    const since = this.groupOf(record)?.expected.get(record);
+    return since === undefined ? undefined : this.#clock.now().ms - this.#clock.monoMs() + since;
+  }
+
   unexpect(record: LogRecord): void {
     this.groupOf(record)?.expected.delete(record);
     if (!record.isRemoved) this.track(record);
