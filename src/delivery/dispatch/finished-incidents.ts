@@ -103,7 +103,9 @@ function leavesAtMs(context: FullContext, record: LogRecord, handler: ActiveHand
   const eventMs = raisedMs(event, record.escalation?.queued?.sinceMs ?? nowMs);
   // The record has the alert's newest event, and an earlier one may have begun the wait.
   const queuedMs = Math.min(eventMs, handler.groups?.waitsSinceMs(record) ?? Infinity);
-  const dueMs = isFirstPage ? situation.escalateAtMs : queuedMs;
+  // The timer began when this member got the event, which may have waited on another member.
+  const lateMs = Math.max(0, (record.escalation?.sinceMs ?? 0) - eventMs);
+  const dueMs = isFirstPage ? situation.escalateAtMs - lateMs : queuedMs;
   const openMs = Math.max(dueMs, Math.min(knownProgress?.mutedUntilMs ?? 0, nowMs));
   return handler.groups?.firstChanceMs(record, openMs) ?? openMs;
 }

@@ -167,6 +167,13 @@ export class LogRecord {
     return this.sentLevel !== OK && this.escalation?.isRestarted !== true;
   }
 
+  /** True if it keeps a finished incident that is unsent, and that no resend has shown the others. */
+  get hasUnofferedSummary(): boolean {
+    const { event, latest, sent } = this;
+    if (!event?.isOverdue || event.caughtUpFor !== "people" || latest.level === OK) return false;
+    return isLater(event.time, sent?.time ?? BEFORE_ALL) && !this.#progress?.idleRounds;
+  }
+
   /** True if this member's last notification counts as sent, although it failed. */
   get hasSendFailed(): boolean {
     return this.failedSend !== undefined && this.failedSend.atMs === this.sent?.atMs;
