@@ -75,6 +75,8 @@ interface Violation {
 
 /** Returns the page's serious accessibility violations. */
 export async function accessibilityViolations(page: Page): Promise<readonly string[]> {
+  // Cached data is dimmed on purpose, until the current data arrives.
+  await page.locator("body.cached").waitFor({ state: "detached" });
   const isThere = await page.evaluate("typeof axe === 'object'");
   if (isThere !== true) {
     await page.evaluate(readFileSync(Bun.resolveSync(AXE, import.meta.dir), "utf8"));

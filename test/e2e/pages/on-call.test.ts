@@ -193,7 +193,14 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
 
   test("a read-only user sees the shifts but no edit controls", async () => {
     const { page, faults } = await openPage(browser, url);
-    const session = { name: "guest", type: "normal", permissions: ["read"], authentication: true };
+    const session = {
+      name: "guest",
+      type: "normal",
+      permissions: ["read"],
+      authentication: true,
+      may: ["read"],
+      teams: [],
+    };
     await page.route("**/kapacitor/v1/sessions", (route) => route.fulfill({ json: session }));
     await page.goto(`${url}/#oncall`);
     await page.getByRole("heading", { name: "On call", exact: true }).waitFor();
