@@ -196,7 +196,7 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     await press("Snooze…");
     await fitsThePhone("5-snooze");
     await press(/^Snooze until 08:00 \(/);
-    await shows("Acknowledged by you until");
+    await shows("Snoozed by you until");
     expect(await end()).toEndWith("T23:00:00Z");
   });
 
