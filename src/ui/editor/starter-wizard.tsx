@@ -116,7 +116,8 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
   };
   const isScript = answer?.format !== "rule";
   const summary = useSummaryPreview({
-    ...{ isScript, summary: notification.summary, query: answer?.query },
+    // Until the server has said whether this is a script, a valid summary could be called invalid.
+    ...{ isScript, summary: answer ? notification.summary : "", query: answer?.query },
     values: answer?.values ?? values,
     database: opened?.form.database ?? metric.database,
   });
