@@ -193,15 +193,10 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
 
   test("a read-only user sees the shifts but no edit controls", async () => {
     const { page, faults } = await openPage(browser, url);
-    const session = {
-      name: "guest",
-      type: "normal",
-      permissions: ["read"],
-      authentication: true,
-      may: ["read"],
-      teams: [],
-    };
-    await page.route("**/kapacitor/v1/sessions", (route) => route.fulfill({ json: session }));
+    const guest = { name: "guest", password: "long-secret" };
+    await api("POST", "/users", { ...guest, type: "normal", permissions: ["read"] });
+    await page.context().clearCookies();
+    await page.setExtraHTTPHeaders({ Authorization: `Basic ${btoa("guest:long-secret")}` });
     await page.goto(`${url}/#oncall`);
     await page.getByRole("heading", { name: "On call", exact: true }).waitFor();
     expect(await page.locator(".rota").count()).toBe(ROTAS.length);
