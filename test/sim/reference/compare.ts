@@ -38,6 +38,7 @@ export function compare(plan: Plan, play = new Play(plan)): Difference[] {
   const expected = historiesOf(new Play(alone));
   const once = plan.hasRepeats ? historiesOf(new Play({ ...alone, sends: undefined })) : expected;
   const actual = historiesOf(play);
+  let retimed: (typeof expected)[] | undefined;
   if (expected.size === 0) throw new Error("the plan raises no alert");
   return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((key) => {
     const [wanted = [], got = []] = [expected.get(key), actual.get(key)];
@@ -49,6 +50,12 @@ export function compare(plan: Plan, play = new Play(plan)): Difference[] {
       const untrue = Math.min(...references.map((one) => count(withoutRepeats(got, plan), one)));
       return { lost, untrue };
     };
+    // The jitter of the writes decides which of two points ends the wait after a clock step.
+    if (plan.sends && `${changesOf(got)}` !== `${changesOf(wanted)}`) {
+      retimed ??= [1, 2, 3, 4].map((seed) => historiesOf(new Play({ ...alone, seed })));
+      const others = retimed.map((one) => one.get(key) ?? []);
+      if (others.some((one) => `${changesOf(one)}` === `${changesOf(got)}`)) return [];
+    }
     const { lost, untrue } = countOutside([]);
     const isStuck = (got.at(-1)?.level ?? OK) !== (wanted.at(-1)?.level ?? OK);
     if (lost + untrue === 0 && !isStuck) return [];

@@ -1,6 +1,7 @@
 /** Plans with particular faults, and the seeds that have revealed a bug. `./scripts/sim` replays a seed. */
 
 import { expect, test } from "bun:test";
+import { CRITICAL, WARNING } from "#alert/level.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { compare, differences, violations } from "./compare.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
@@ -80,6 +81,15 @@ test.each([
   ["clocks", 514011376],
 ])("a member whose clock is behind still recognizes old points (%s, seed %i)", (name, seed) => {
   expect(differences(ORDER_PLANS[name](seed, 2))).toEqual([]);
+});
+
+test("the point that ends the wait after a clock step sets the level, as on one server", () => {
+  const plan = ORDER_PLANS.clocks(567154785, 2);
+  const play = new Play(plan);
+  expect(differences(plan, play)).toEqual([]);
+  // The average is that of a warning only at second 65, a minute after the step.
+  const history = play.histories().get("average c");
+  expect(history.map(({ level }) => level)).toEqual([WARNING, CRITICAL, WARNING, CRITICAL]);
 });
 
 test("a late failure pages although another late one was stamped just before it", () => {
