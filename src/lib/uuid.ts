@@ -67,11 +67,14 @@ export class TimeUuids {
   }
 
   #knowMs(): void {
-    const ticks = BigInt(this.#ms + GREGORIAN_OFFSET_MS) * BigInt(TICKS_PER_MS);
+    // The count exceeds 2^53, so its two halves are multiplied separately.
+    const ms = this.#ms + GREGORIAN_OFFSET_MS;
+    const lower = (ms >>> 0) * TICKS_PER_MS;
+    const high = Math.floor(ms / 2 ** 32) * TICKS_PER_MS + Math.floor(lower / 2 ** 32);
+    if (high !== this.#high) this.#highHex = upperParts(high);
     this.#knownMs = this.#ms;
-    this.#low = Number(BigInt.asUintN(32, ticks));
-    this.#high = Number(ticks >> 32n);
-    this.#highHex = upperParts(this.#high);
+    this.#low = lower >>> 0;
+    this.#high = high;
   }
 }
 
