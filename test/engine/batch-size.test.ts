@@ -1,8 +1,8 @@
 /** Runs grow and shrink with what points cost, and stay between their bounds. */
 
 import { describe, expect, test } from "bun:test";
-import { LONG_RUN_MS, RUN_MS, RUN_POINTS_MIN } from "#engine/limits.ts";
-import { RUN_LENGTH_MAX, RunLength } from "#engine/runtime/batch-size.ts";
+import { LONG_RUN_MS, RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "#engine/limits.ts";
+import { RunLength } from "#engine/runtime/batch-size.ts";
 
 /** The length of a run after `runs` runs whose points cost `ms` each. */
 function after(runs: number, ms: number, run = new RunLength()): number {
@@ -15,14 +15,14 @@ describe("the length of runs", () => {
     [0, RUN_POINTS_MIN],
     [1, 2 * RUN_POINTS_MIN],
     [2, 4 * RUN_POINTS_MIN],
-    [20, RUN_LENGTH_MAX],
+    [20, RUN_POINTS_MAX],
   ])("after %p runs that cost nothing is %p", (runs, points) => {
     expect(after(runs, 0)).toBe(points);
   });
 
   test.each([
-    [RUN_MS / RUN_LENGTH_MAX / 2, RUN_LENGTH_MAX],
-    [RUN_MS / 40, 40],
+    [RUN_MS / RUN_POINTS_MAX / 2, RUN_POINTS_MAX],
+    [RUN_MS / 100, 100],
     [RUN_MS / (RUN_POINTS_MIN + 1), RUN_POINTS_MIN + 1],
     [RUN_MS / RUN_POINTS_MIN, RUN_POINTS_MIN],
     [RUN_MS, RUN_POINTS_MIN],
@@ -35,12 +35,12 @@ describe("the length of runs", () => {
   test("ignores one slow run, falls after the second, and recovers", () => {
     const run = new RunLength();
     after(20, 0, run);
-    run.took(RUN_LENGTH_MAX, RUN_MS * 2);
-    expect(run.points).toBe(RUN_LENGTH_MAX);
-    run.took(RUN_LENGTH_MAX, RUN_MS * 2);
-    expect(run.points).toBe(Math.floor(RUN_LENGTH_MAX / 2));
+    run.took(RUN_POINTS_MAX, RUN_MS * 10);
+    expect(run.points).toBe(RUN_POINTS_MAX);
+    run.took(RUN_POINTS_MAX, RUN_MS * 10);
+    expect(run.points).toBe(Math.floor(RUN_POINTS_MAX / 10));
     after(2, RUN_MS, run);
     expect(run.points).toBe(RUN_POINTS_MIN);
-    expect(after(20, 0, run)).toBe(RUN_LENGTH_MAX);
+    expect(after(20, 0, run)).toBe(RUN_POINTS_MAX);
   });
 });

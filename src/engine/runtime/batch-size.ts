@@ -6,12 +6,10 @@
  * as many points as fit into `RUN_MS`, but at most twice as many as the previous run.
  */
 
-import { LONG_RUN_MS, RUN_MS, RUN_POINTS_MIN } from "../limits.ts";
+import { LONG_RUN_MS, RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "../limits.ts";
 
 /** A single quick run may be a cheap write between costly ones. */
 const QUICK_RUNS_MIN = 2;
-/** Any run may begin a storm, in which each point raises an alert that costs up to a millisecond. */
-export const RUN_LENGTH_MAX = 64;
 
 export class RunLength {
   #points = RUN_POINTS_MIN;
@@ -20,7 +18,7 @@ export class RunLength {
   /** The number of runs since one whose speed would not even fit the shortest run. */
   #quickRuns = QUICK_RUNS_MIN;
 
-  /** Points of the next run, at most `RUN_LENGTH_MAX`. */
+  /** Points of the next run, at most `RUN_POINTS_MAX`. */
   get points(): number {
     return this.#points;
   }
@@ -36,7 +34,7 @@ export class RunLength {
     const least = ms / points > LONG_RUN_MS ? 1 : RUN_POINTS_MIN;
     // One slow run, such as one that has raised many alerts, says little about the next.
     const expected = Math.max(fitting, this.#fitted, least);
-    this.#points = Math.min(expected, 2 * this.#points, RUN_LENGTH_MAX);
+    this.#points = Math.min(expected, 2 * this.#points, RUN_POINTS_MAX);
     this.#fitted = fitting;
     this.#quickRuns = fitting < RUN_POINTS_MIN ? 0 : this.#quickRuns + 1;
   }
