@@ -3,8 +3,8 @@
  * reproducible.
  *
  * The web UI is bundled first and embedded as compressed files. The program is compiled ahead of
- * time to machine code. A quick build has bytecode for the JIT instead, in which the functions that
- * run at startup are adjacent (`start.order`), so that less of the file is read.
+ * time to machine code, in the order of `start.order`. A quick build has bytecode for the JIT
+ * instead.
  *
  * The program is not minified, because Elysia reads the source text of its handlers. Code that only
  * some roles or handlers use is in separate chunks. The binary ignores `.env` and `bunfig.toml` in
@@ -32,6 +32,8 @@ export interface BuildOptions {
   readonly outfile?: string;
   /** Uses the JIT, which makes the build take seconds instead of minutes. */
   readonly isQuick?: boolean;
+  /** Makes an executable that records the order of its functions. See `recordStart`. */
+  readonly isRecorder?: boolean;
   /** The runtime to embed when cross-compiling, which is possible only with the JIT. */
   readonly runtime?: { readonly target: Bun.Build.CompileTarget; readonly path: string };
   /** With the JIT, stack traces need source maps to name source lines. */
@@ -53,8 +55,11 @@ export async function build(options: BuildOptions = {}): Promise<BuildResult> {
       outfile,
       ...(runtime === undefined ? {} : { target: runtime.target, executablePath: runtime.path }),
       ...(usesJit
-        ? { bytecodeOrder: existsSync(ORDER_PATH) && ORDER_PATH, jitPolicy: JIT_POLICY }
-        : { aot: true }),
+        ? { jitPolicy: JIT_POLICY }
+        : {
+            aot: true,
+            ...(options.isRecorder ? { aotRecordOrder: true } : { aotOrder: ORDER_PATH }),
+          }),
       // Leaves out the runtime's own command line, such as its package manager.
       trim: true,
       autoloadDotenv: false,
@@ -116,11 +121,11 @@ if (import.meta.main) {
     description: "Builds dist/kapacitor.",
     arguments: {
       "--quick": "builds in seconds, for the JIT, instead of compiling to machine code",
-      "--record": `renews the list of functions that a start runs (${ORDER_PATH}); builds twice`,
+      "--record": `renews the list of functions that a daemon runs (${ORDER_PATH}); builds twice`,
       "--pictures": "then renews the pictures of web pages in docs/pictures/, with Chromium",
     },
   });
-  if (flags.has("--record")) await recordStart((await build({ isQuick: true })).path);
+  if (flags.has("--record")) await recordStart((outfile) => build({ outfile, isRecorder: true }));
   const built = await build({ isQuick: flags.has("--quick") });
   console.log(`${built.path} ${(built.bytes / 1e6).toFixed(1)} MB`);
   if (flags.has("--pictures")) {
