@@ -9,6 +9,9 @@ export const PROGRAM_GRACE_MS = 3_000;
 /** With the function that is called when the server begins to stop. */
 const running = new Map<Subprocess, () => void>();
 
+/** From the signal that stops the daemon until its exit. A service manager may signal the programs too. */
+export const shutdown = { isRunning: false };
+
 /** `program` must lead its own process group (`detached`). */
 export function trackProgram(program: Subprocess, onShutdown: () => void): void {
   running.set(program, onShutdown);

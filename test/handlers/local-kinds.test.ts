@@ -20,7 +20,7 @@ import {
   EXEC_WAIT_MS,
   PUBLISH_HOPS_MAX,
 } from "#handlers/limits.ts";
-import { drainPrograms, endPrograms, PROGRAM_GRACE_MS } from "#handlers/programs.ts";
+import { drainPrograms, endPrograms, PROGRAM_GRACE_MS, shutdown } from "#handlers/programs.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { delivery, event } from "../alert/support.ts";
 import { found, until } from "../support/until.ts";
@@ -225,10 +225,16 @@ describe("exec", () => {
     ["exit 1", { retry: true }, "retry"],
     ["exit 0", { retry: true }, "sent"],
     ["kill -9 $$", {}, "failed"],
-    ["kill $$", {}, "retry"],
+    ["trap 'kill 0' EXIT", {}, "failed"],
   ] as const)("%s with the options %j is %s", async (text, options, kind) => {
     const outcome = await send(open("exec", { prog: script(text), ...options }, services()));
     expect(outcome.kind).toBe(kind);
+  });
+
+  test("a program that gets SIGTERM while the server stops is retried", async () => {
+    using _ = { [Symbol.dispose]: () => (shutdown.isRunning = false) };
+    shutdown.isRunning = true;
+    expect((await send(open("exec", { prog: script("kill $$") }, services()))).kind).toBe("retry");
   });
 
   test("unbounded output is truncated", async () => {

@@ -6,6 +6,7 @@
  * directory. A HUP during a reload queues one more reload.
  */
 
+import { shutdown } from "#handlers/programs.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
@@ -44,11 +45,13 @@ export function untilStopped(
       source.off("SIGTERM", onStop);
       source.off("SIGINT", onStop);
       source.off("SIGHUP", onReload);
+      shutdown.isRunning = false;
       resolve(code);
     };
 
     const stop = (code: number): void => {
       stopping = true;
+      shutdown.isRunning = true;
       const cancel = clock.after(STOP_TIME_MAX_MS, () => {
         log.error("shutdown timed out, exiting immediately");
         finish(code);

@@ -19,7 +19,7 @@ import { eventJson } from "../event-json.ts";
 import { EXEC_MS_MAX, EXEC_OUTPUT_MAX, EXEC_WAIT_MS } from "../limits.ts";
 import { redactSecrets, secretsOfUrl, tokensIn } from "../options/secrets.ts";
 import { FIRST_ARGUMENT, unlessEmpty } from "../options/tick-options.ts";
-import { trackProgram } from "../programs.ts";
+import { shutdown, trackProgram } from "../programs.ts";
 import { defineService } from "../service.ts";
 
 /** `EX_TEMPFAIL` of sysexits.h: a temporary failure, try again later. */
@@ -43,7 +43,7 @@ export const exec = defineService({
       property: { read: (call) => unlessEmpty(strings(call.args).slice(1)) },
     }),
     retry: option.flag(
-      "Retry the program after any non-zero exit code. By default, it is retried only after exit code 75 or SIGTERM.",
+      "Retry the program after any non-zero exit code. By default, it is retried only after exit code 75, or if a shutdown has stopped it.",
     ),
   },
   isForPrograms: true,
@@ -103,7 +103,11 @@ class Program implements Handler {
         killSignal: "SIGKILL",
       });
       this.#ended = child.exited;
-      trackProgram(child, onShutdown);
+      let isDraining = false;
+      trackProgram(child, () => {
+        isDraining = true;
+        onShutdown();
+      });
       // Background children may keep the output pipes open after the program exits.
       const outputs = Promise.allSettled([readStart(child.stdout), readStart(child.stderr)]);
       const code = await child.exited;
@@ -111,8 +115,9 @@ class Program implements Handler {
       const texts = (await outputs).map((one) => (one.status === "fulfilled" ? one.value : ""));
       const output = redactSecrets(texts.join("").trim(), secretsOf(this.#command.slice(1)));
       const error = `exec command failed: exit status ${code}, output: ${output}`;
-      const isRetried =
-        this.#retriesAll || code === EXIT_TEMPORARY_FAILURE || code === EXIT_TERMINATED;
+      // At other times, a script that ends with `kill 0` has this status after it has delivered.
+      const isInterrupted = code === EXIT_TERMINATED && (isDraining || shutdown.isRunning);
+      const isRetried = this.#retriesAll || code === EXIT_TEMPORARY_FAILURE || isInterrupted;
       return { kind: isRetried ? "retry" : "failed", error };
     } catch (error) {
       return { kind: "rejected", error: `exec command failed: ${errorMessage(error)}` };
