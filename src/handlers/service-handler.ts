@@ -12,7 +12,7 @@ import { OK } from "#alert/level.ts";
 import { type Given, inherited, type OptionSchema } from "#alert/options/option-schema.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
-import { type ChartImage, sendWithChart } from "./chart/attach.ts";
+import { type ChartImage, chartSender } from "./chart/attach.ts";
 import { type FollowUps, mapFollowUps } from "./http/follow-ups.ts";
 import type { ResponseRules } from "./http/http-outcome.ts";
 import type { HttpRequest } from "./http/http-request.ts";
@@ -133,6 +133,7 @@ export function serviceHandler<P extends TProperties>(
   buildRequest: BuildRequest<P>,
 ): Handler {
   const receiver = accountOf(services, kind);
+  const sendWithChart = chartSender(services);
   const replicas = kind.contract.isReplicated && new Replicas(services.clock);
   const send = async (
     section: SectionReader,
@@ -214,7 +215,7 @@ export function serviceHandler<P extends TProperties>(
         const section = elementOf(services, kind);
         if ("kind" in section) return section;
         if (!kind.contract.embedsChart) return send(section, delivery, signal);
-        return sendWithChart(delivery, services, (chart) => send(section, delivery, signal, chart));
+        return sendWithChart(delivery, (chart) => send(section, delivery, signal, chart));
       }),
   };
 }

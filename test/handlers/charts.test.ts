@@ -3,9 +3,9 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { chartRequest, sendWithChart } from "#handlers/chart/attach.ts";
+import { chartRequest, chartSender } from "#handlers/chart/attach.ts";
 import { drawChart } from "#handlers/chart/draw.ts";
-import { CHART_WAIT_MS } from "#handlers/limits.ts";
+import { CHART_PAUSE_MS, CHART_WAIT_MS } from "#handlers/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { event } from "../alert/support.ts";
 import fc from "../support/fc.ts";
@@ -38,9 +38,8 @@ test("any finite values make a valid PNG", async () => {
 test("a page waits two seconds for its chart, and then leaves without it", async () => {
   const clock = new VirtualClock({ ms: 0, ns: 0 });
   const sent = [];
-  const sending = sendWithChart(
+  const sending = chartSender({ clock, charts: {} })(
     deliveryWith(new Promise(() => {})),
-    { clock, charts: {} },
     async (chart) => {
       sent.push([clock.monoMs(), chart]);
       return SENT;
@@ -49,6 +48,25 @@ test("a page waits two seconds for its chart, and then leaves without it", async
   const startMs = clock.monoMs();
   await clock.advance(CHART_WAIT_MS);
   expect([await sending, sent]).toEqual([SENT, [[startMs + 2_000, undefined]]]);
+});
+
+test.each([
+  ["takes no attachments gets none for an hour", (chart) => chart, "C- - C-"],
+  ["rejects a page for another reason keeps getting charts", () => true, "C- C- C-"],
+])("a service that %s", async (_, rejects, expected) => {
+  const clock = new VirtualClock({ ms: 0, ns: 0 });
+  const send = chartSender({ clock, charts: {} });
+  const requests = [];
+  for (const waitMs of [0, CHART_PAUSE_MS - 1, 1]) {
+    await clock.advance(waitMs);
+    let seen = "";
+    await send(deliveryWith(chartOf([1, 3])), async (chart) => {
+      seen += chart ? "C" : "-";
+      return rejects(chart) ? { kind: "rejected", error: "status 400" } : SENT;
+    });
+    requests.push(seen);
+  }
+  expect(requests.join(" ")).toBe(expected);
 });
 
 test("the event loop runs between the charts of a storm", async () => {

@@ -7,7 +7,7 @@ import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { networkErrorText, permanentError, retryableError } from "#clients/send-error.ts";
 import type { Mail, SmtpSettings } from "#clients/smtp.ts";
 import { formatTime } from "#lib/time.ts";
-import { type ChartImage, sendWithChart } from "../chart/attach.ts";
+import { type ChartImage, chartSender } from "../chart/attach.ts";
 import { allowedAddress, BlockedAddress, isRestricted } from "../http/allowed-address.ts";
 import { IMPLICIT_TLS_PORT, MAILS_AT_ONCE, Mailer, threadHeaders } from "../kinds/smtp.ts";
 import { renderEmail, subjectStyleOf, withEmailChart } from "../message/email.ts";
@@ -37,10 +37,11 @@ export function email(config: Config): IntegrationSender {
       to.source.includes("{{") ? [] : knownProblems("to", addressesIn(to.source), EMAIL_ADDRESS),
     open(services) {
       const mailer = new Mailer(services, [config.smarthost, to, html, text, ...headers]);
+      const sendWithChart = chartSender(services);
       return {
         send(attempt, signal) {
           const { delivery } = attempt;
-          return sendWithChart(delivery, services, async (chart) => {
+          return sendWithChart(delivery, async (chart) => {
             const mail = {
               ...mailOf(config, attempt, chart),
               ...subjectOf(config, attempt, services),

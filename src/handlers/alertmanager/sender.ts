@@ -8,7 +8,7 @@ import { withTimeout } from "#clients/http.ts";
 import { permanentError } from "#clients/send-error.ts";
 import { mergeHeaders } from "#lib/http/http-headers.ts";
 import { isSecretParameter } from "#lib/http/redact-url.ts";
-import { type ChartImage, sendWithChart } from "../chart/attach.ts";
+import { type ChartImage, chartSender } from "../chart/attach.ts";
 import { mapFollowUps } from "../http/follow-ups.ts";
 import type { ResponseRules } from "../http/http-outcome.ts";
 import type { HttpRequest } from "../http/http-request.ts";
@@ -76,6 +76,7 @@ export function httpSender(
   const receiver = sha256(JSON.stringify([identity.kind, identity.account, login]));
   const open = (services: HandlerServices): OpenSender => {
     const authorizer = new Authorizer(http, services);
+    const sendWithChart = chartSender(services);
 
     const sendOne = async (
       built: Step,
@@ -139,7 +140,7 @@ export function httpSender(
     return {
       send: (attempt, signal) =>
         rules.embedsChart
-          ? sendWithChart(attempt.delivery, services, (chart) => sendInTime(attempt, signal, chart))
+          ? sendWithChart(attempt.delivery, (chart) => sendInTime(attempt, signal, chart))
           : sendInTime(attempt, signal),
     };
   };

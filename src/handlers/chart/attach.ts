@@ -4,7 +4,7 @@ import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
 import type { Outcome } from "#alert/handlers/outcome.ts";
 import { within } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { CHART_WAIT_MS } from "../limits.ts";
+import { CHART_PAUSE_MS, CHART_WAIT_MS } from "../limits.ts";
 import type { ServiceRequest } from "../service-handler.ts";
 
 export interface ChartImage {
@@ -53,16 +53,24 @@ export async function chartRequest(
   return chart && build(chart);
 }
 
-/** For any other service. If it rejects the notification, that is sent again without the chart. */
-export async function sendWithChart(
-  delivery: Delivery,
-  { charts, clock }: Pick<HandlerServices, "charts" | "clock">,
-  send: (chart?: ChartImage) => Promise<Outcome>,
-): Promise<Outcome> {
-  if (charts === undefined) return send();
-  const chart = await within(clock, CHART_WAIT_MS, imageOf(delivery));
-  const outcome = await send(chart);
-  return chart !== undefined && outcome.kind === "rejected" ? send() : outcome;
+/**
+ * For any other service. If it rejects a notification, that is sent again without the chart. A
+ * server that takes no attachments then gets none for a while, because each attempt counts toward its
+ * rate limit.
+ */
+export function chartSender({ charts, clock }: Pick<HandlerServices, "charts" | "clock">) {
+  let pausedUntilMs = Number.NEGATIVE_INFINITY;
+  return async (delivery: Delivery, send: (chart?: ChartImage) => Promise<Outcome>) => {
+    const isPaused = (): boolean => clock.monoMs() < pausedUntilMs;
+    if (charts === undefined || isPaused()) return send();
+    const chart = await within(clock, CHART_WAIT_MS, imageOf(delivery));
+    if (chart === undefined || isPaused()) return send();
+    const outcome = await send(chart);
+    if (outcome.kind !== "rejected") return outcome;
+    const plain = await send();
+    if (plain.kind !== "rejected") pausedUntilMs = clock.monoMs() + CHART_PAUSE_MS;
+    return plain;
+  };
 }
 
 /** Builds a request whose body is a multipart form. */

@@ -25,7 +25,7 @@ import { SECOND } from "#lib/duration.ts";
 import type { Template } from "#template/template.ts";
 import { GoStruct, stringMap } from "#template/values.ts";
 import type { PropertyCall } from "#tick/environment.ts";
-import { type ChartImage, sendWithChart } from "../chart/attach.ts";
+import { type ChartImage, chartSender } from "../chart/attach.ts";
 import { clientOutcome } from "../client-outcome.ts";
 import { emailButtons, renderEmail, subjectStyleOf, withEmailChart } from "../message/email.ts";
 import { optionTemplate, rejectingTemplateErrors, renderOr } from "../options/option-template.ts";
@@ -141,6 +141,7 @@ export const smtp = defineService({
   },
   open({ given, services }) {
     const mailer = new Mailer(services, given);
+    const sendWithChart = chartSender(services);
     const own = { to: given.to ?? [], templates: parseAll(given["to-field"] ?? []) };
     return {
       rendersMessage: true,
@@ -169,7 +170,7 @@ export const smtp = defineService({
             headers: threadHeaders(`${incidentOf(delivery.event, services)}@kapacitor`),
           };
           const server = { name: "smtp", settings: settingsOf(section) };
-          return sendWithChart(delivery, services, (chart) => {
+          return sendWithChart(delivery, (chart) => {
             const mail = {
               ...mailOf(delivery, section, chart),
               ...describedParts(delivery, services, chart),
