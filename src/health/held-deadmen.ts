@@ -65,7 +65,7 @@ export class HeldDeadmen {
     const unannounced = new Map<EventState, Deadman[]>();
     for (const deadman of held()) {
       const { hold } = deadman;
-      if (hold === undefined || deadman.feedsNodes) continue;
+      if (hold === undefined || deadman.feedsActions) continue;
       const cause = this.#causeOf(deadman, hold);
       if (cause === undefined) {
         this.#announced.delete(hold);

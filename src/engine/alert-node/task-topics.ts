@@ -18,6 +18,18 @@ export function feedsNodes(node: NodeDefinition, nodes: readonly NodeDefinition[
   );
 }
 
+/** These only keep a record. Chronograf appends such nodes to every rule. */
+const RECORDING_NODES = ["eval", "httpOut", "influxDBOut", "log", "noop", "stats"];
+
+/** True if a later node may notify somebody of the node's alerts. */
+export function feedsActions(node: NodeDefinition, nodes: readonly NodeDefinition[]): boolean {
+  return nodes.some(
+    (one) =>
+      one.parents.includes(node) &&
+      (!RECORDING_NODES.includes(one.type.method) || feedsActions(one, nodes)),
+  );
+}
+
 /** Returns `task.ID` for the first such node, `task2.ID` for the second, and so on. */
 export function taskTopic(task: string, index: number): string {
   return `task${index === 0 ? "" : index + 1}.${task}`;

@@ -123,14 +123,26 @@ const firingIn = (chain: Chain, topic: string) =>
 const ofHost = expect.stringContaining("host=");
 
 test.each([
-  ["a later node", "|httpOut('dead')", ""],
-  ["a later node, beside a route to the pager", "|httpOut('dead')", 'route-topics = ["*"]'],
+  ["a later node, and to no route", "|httpOut('dead')", 'route-topics = ["kapacitor"]'],
+  [
+    "a later alert node, beside a route to the pager",
+    "|eval(lambda: 1).as('one')|alert().topic('later').info(lambda: FALSE)",
+    'route-topics = ["*"]',
+  ],
   ["a topic without handlers or routes", "", 'route-topics = ["kapacitor"]'],
 ])("a deadman fires if its alerts go to %s", (_, nodes, settings) => {
   const ending = `.topic('polled')${nodes}`;
   const chain = duringOutage(1, "receiver: pager", undefined, { ending, settings });
   expect(firingIn(chain, "polled")).toContainEqual(ofHost);
   expect(about(chain, "cannot be queried")).toEqual(["firing kapacitor-input"]);
+});
+
+test("a deadman whose later nodes only record its alerts, as Chronograf's do, is held", () => {
+  const ending = `.topic('own')|eval(lambda: "emitted").as('value')|httpOut('output')`;
+  const settings = 'route-topics = ["*"]';
+  const chain = duringOutage(1, "receiver: pager", undefined, { ending, settings });
+  expect(about(chain, "host=")).toEqual([]);
+  expect(firingIn(chain, "own")).toEqual([expect.stringMatching(/^input:/)]);
 });
 
 test("a polled topic gets the health alert and its recovery while a deadman with a handler is held", () => {
