@@ -114,6 +114,22 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([`a.autogen ${OURS} ANY ["http://127.0.0.2:9092"]`]);
     });
 
+    test("a refusal is a problem only while a stream rule runs", async () => {
+      const refuse = ({ url }) =>
+        url.includes("/ping")
+          ? fetch(`${influxd.url}/ping`)
+          : Response.json({ error: "requires admin privilege" }, { status: 403 });
+      using server = Bun.serve({ port: 0, hostname: "127.0.0.1", fetch: refuse });
+      const isNeeded = mock(() => false);
+      const { subscriptions } = build({ sections: [section(server.url.origin)], isNeeded });
+      await expect(subscriptions.start()).rejects.toThrow("requires admin privilege");
+      expect(subscriptions.problems()).toEqual([]);
+      isNeeded.mockReturnValue(true);
+      expect(subscriptions.problems()).toMatchObject([
+        { problem: expect.stringContaining("refuses to manage subscriptions") },
+      ]);
+    });
+
     /** `db.rp name mode destinations`, sorted. */
     async function shown(): Promise<string[]> {
       const { results } = await influxd.query("SHOW SUBSCRIPTIONS");

@@ -44,6 +44,8 @@ export function openSubscriptions(
   const subscriptions = new Subscriptions({
     sections: withProtocols(config),
     isAssumed: !run.isConfigured("influxdb") && overrides.changed("influxdb").size === 0,
+    isNeeded: () =>
+      [...engine.replicas.tasks()].some(({ definition }) => definition.type === "stream"),
     identity: { serverId: identity.serverId, clusterId: () => identity.clusterId },
     ...own,
     ...(config.hostname === "localhost" &&

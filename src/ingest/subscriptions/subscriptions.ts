@@ -56,6 +56,8 @@ export interface SubscriptionsOptions {
    * then not an error.
    */
   readonly isAssumed?: boolean;
+  /** False while no stream rule runs, so that a refusal harms nothing. */
+  readonly isNeeded?: () => boolean;
   readonly identity: SubscriptionIdentity;
   /** The global `hostname`. */
   readonly hostname: string;
@@ -241,7 +243,8 @@ export class Subscriptions implements ReportsProblems {
   /** An InfluxDB that is down is reported through the rules that lack its data. */
   problems(): readonly PartProblem[] {
     const refusals = this.#links.flatMap(({ link: { refusal, section } }) => {
-      if (refusal === undefined || this.#isAssumed) return [];
+      if (refusal === undefined || this.#isAssumed || this.#options.isNeeded?.() === false)
+        return [];
       const problem = `refuses to manage subscriptions: ${refusal}. If no rule needs them, set disable-subscriptions = true`;
       return {
         name: `subscriptions:${section.name}`,
