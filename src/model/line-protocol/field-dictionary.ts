@@ -5,12 +5,13 @@
  * `scan` and `take` read the fields of one point, and `point` must follow immediately.
  */
 
+import type { int32 } from "bun";
 import { FIELD_DICTIONARY_BYTES_MAX, FIELD_MEMORY_BYTES, LINE_FIELDS_MAX } from "../limits.ts";
 import { Point } from "../point.ts";
 import type { Series } from "../series.ts";
 import type { FieldList, FieldType, FieldValue } from "../shape.ts";
 import { NO_VALUES, UNKNOWN } from "./bytes.ts";
-import { FieldKeys, hasKeyWords, KnownField, LINE_TYPES, TYPES } from "./field-keys.ts";
+import { FieldKeys, KnownField, LINE_TYPES, TYPES } from "./field-keys.ts";
 import { FieldSelection, type WantedFields } from "./field-selection.ts";
 import { checkFloat, readFloat } from "./float.ts";
 import { endsValue, FLOAT, readValue } from "./scan.ts";
@@ -66,20 +67,26 @@ export class FieldDictionary {
    * Reads the fields of a line, and returns their end offset. Returns `UNKNOWN` if a field is new,
    * repeated or unusual. `end` must follow a newline.
    */
-  scan(body: Uint8Array, view: DataView, at: number, end: number, wanted: WantedFields): number {
+  scan(
+    body: Uint8Array,
+    view: DataView,
+    at: number,
+    bodyEnd: number,
+    wanted: WantedFields,
+  ): number {
     const { slots } = this.#select(wanted);
     const keys = this.#keys;
     const line = this.#nextLine();
     let taken = 0;
     let field = this.#first;
-    for (let i = at, count = 1; count <= LINE_FIELDS_MAX; i++, count++) {
-      if (field === undefined) field = keys.find(view, i, end);
-      else if (!hasKeyWords(field, view, i, end)) field = keys.findAfterGuess(field, view, i, end);
+    const end: int32 = bodyEnd | 0;
+    for (let i: int32 = at | 0, count = 1; count <= LINE_FIELDS_MAX; i = (i + 1) | 0, count++) {
+      if (field === undefined || !keys.isAt(field, view, i, end)) field = keys.find(view, i, end);
       if (field === undefined || field.line === line) return UNKNOWN;
       field.line = line;
-      const slot = slots[field.id] as number;
+      const slot = (slots[field.id] as number) | 0;
       if (slot >= 0) IDS[taken++] = slot;
-      const valueAt = i + field.size;
+      const valueAt = (i + field.size) | 0;
       // Floats are the most common values, and are worth saving a call.
       if (field.code !== FLOAT) i = readValue(field.code, body, view, valueAt, end, VALUES, slot);
       else if (slot < 0) i = checkFloat(body, view, valueAt, end);
@@ -185,10 +192,10 @@ function readOtherType(
   field: KnownField,
   body: Uint8Array,
   view: DataView,
-  at: number,
-  end: number,
-  slot: number,
-): number {
+  at: int32,
+  end: int32,
+  slot: int32,
+): int32 {
   for (let code = 0; code < LINE_TYPES; code++) {
     const valueEnd = readValue(code, body, view, at, end, VALUES, slot);
     if (!endsValue(body, valueEnd)) continue;

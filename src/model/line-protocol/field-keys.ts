@@ -1,8 +1,9 @@
 /** Finds a measurement's fields by the bytes of their keys, without creating strings. */
 
+import type { int32 } from "bun";
 import type { FieldType } from "../shape.ts";
 import { escapeTag } from "./format.ts";
-import { bytesBefore, bytesEqualTo, isExactWord, sameBytes, WORD_BYTES } from "./words.ts";
+import { bytesBefore, bytesEqualTo, sameBytes } from "./words.ts";
 
 /** Indexed by type code. Line protocol has the first `LINE_TYPES` of them. */
 export const TYPES: readonly FieldType[] = [
@@ -32,16 +33,8 @@ export class KnownField {
   /** The field that probably follows this one. */
   next: KnownField | undefined = undefined;
   /** The key's offset and size, including its `=`. The size is 0 for an ambiguous name. */
-  keyAt = 0;
-  size = 0;
-  /**
-   * The key as three overlapping words, at 0, `tailAt >> 1` and `tailAt`. That offset is negative if
-   * the key is too short or too long, or if a word fails `isExactWord`.
-   */
-  head = 0.5;
-  middle = 0.5;
-  tail = 0.5;
-  tailAt = -1;
+  keyAt: int32 = 0;
+  size: int32 = 0;
   hash = 0;
   nextInBucket: KnownField | undefined = undefined;
 
@@ -70,57 +63,31 @@ export class FieldKeys {
     const key = Buffer.from(`${escapeTag(field.name)}=`);
     const at = this.#store(key);
     const keys = this.#keys;
-    const last = key.length - WORD_BYTES;
-    field.keyAt = at;
-    field.size = key.length;
-    if (last >= 0 && last <= 2 * WORD_BYTES) {
-      field.head = keys.getFloat64(at, true);
-      field.middle = keys.getFloat64(at + (last >> 1), true);
-      field.tail = keys.getFloat64(at + last, true);
-      if ([field.head, field.middle, field.tail].every(isExactWord)) field.tailAt = last;
-    }
+    field.keyAt = at | 0;
+    field.size = key.length | 0;
     this.longest = Math.max(this.longest, key.length);
-    field.hash = this.#hash(keys, at, this.#used);
+    field.hash = this.#hash(keys, at | 0, this.#used | 0);
     if (++this.#count * 4 > this.#buckets.length) this.#grow();
     this.#insert(field);
   }
 
   /** Returns the field whose key starts at `at`, if it is known. */
-  find(view: DataView, at: number, end: number): KnownField | undefined {
+  find(view: DataView, at: int32, end: int32): KnownField | undefined {
     const hash = this.#hash(view, at, end);
     let field = this.#buckets[hash & (this.#buckets.length - 1)];
-    while (field !== undefined && !(field.hash === hash && this.#isAt(field, view, at, end))) {
+    while (field !== undefined && !(field.hash === hash && this.isAt(field, view, at, end))) {
       field = field.nextInBucket;
     }
     return field;
   }
 
-  /** Like `find`, for a guess that has failed `hasKeyWords`, but may have a key without words. */
-  findAfterGuess(
-    guess: KnownField,
-    view: DataView,
-    at: number,
-    end: number,
-  ): KnownField | undefined {
-    return guess.tailAt < 0 && this.#isAt(guess, view, at, end) ? guess : this.find(view, at, end);
-  }
-
-  #isAt(field: KnownField, view: DataView, at: number, end: number): boolean {
-    if (field.tailAt >= 0) return hasKeyWords(field, view, at, end);
-    return at + field.size < end && this.#hasKeyBytes(field, view, at);
-  }
-
-  #hasKeyBytes({ keyAt, size }: KnownField, view: DataView, at: number): boolean {
-    const keys = this.#keys;
-    if (size < 4 || size > WORD_BYTES) return size > 0 && sameBytes(keys, keyAt, view, at, size);
-    return (
-      view.getInt32(at, true) === keys.getInt32(keyAt, true) &&
-      view.getInt32(at + size - 4, true) === keys.getInt32(keyAt + size - 4, true)
-    );
+  /** True if the field's key starts at `at`. */
+  isAt({ keyAt, size }: KnownField, view: DataView, at: int32, end: int32): boolean {
+    return size > 0 && at + size < end && sameBytes(this.#keys, keyAt, view, at, size);
   }
 
   /** Hashes the bytes before the next `=`, four at a time. */
-  #hash(view: DataView, at: number, end: number): number {
+  #hash(view: DataView, at: int32, end: int32): number {
     let hash = this.#seed;
     for (let i = at, stop = at + this.longest; i < stop; i += 4) {
       const four = i + 4 <= end ? view.getInt32(i, true) : lastBytes(view, i, end);
@@ -166,20 +133,8 @@ export class FieldKeys {
   }
 }
 
-/** True if the field's key has words, and they start at `at`. Small enough to be inlined. */
-export function hasKeyWords(field: KnownField, view: DataView, at: number, end: number): boolean {
-  const { tailAt } = field;
-  return (
-    tailAt >= 0 &&
-    at + field.size < end &&
-    view.getFloat64(at, true) === field.head &&
-    view.getFloat64(at + (tailAt >> 1), true) === field.middle &&
-    view.getFloat64(at + tailAt, true) === field.tail
-  );
-}
-
 /** Reads fewer than four bytes as a little-endian integer. */
-function lastBytes(view: DataView, at: number, end: number): number {
+function lastBytes(view: DataView, at: int32, end: int32): number {
   let four = 0;
   for (let i = end - 1; i >= at; i--) four = (four << 8) | view.getUint8(i);
   return four;

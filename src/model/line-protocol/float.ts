@@ -6,6 +6,7 @@
  * trailing newline instead of bounds checks.
  */
 
+import type { int32 } from "bun";
 import type { FieldValue } from "../shape.ts";
 import { ascii, isDigit, NO_VALUES, UNKNOWN } from "./bytes.ts";
 import { longDecimal, MANTISSA_LIMIT, POWERS } from "./number.ts";
@@ -27,23 +28,18 @@ const EXACT_END = 2 ** 53;
  * Parses the common case with 32-bit integers: up to 9 integer digits and up to 8 + 9 decimals.
  * Everything else falls back to `readAnyFloat`.
  */
-export function readFloat(
-  body: Uint8Array,
-  at: number,
-  values: FieldValue[],
-  slot: number,
-): number {
+export function readFloat(body: Uint8Array, at: int32, values: FieldValue[], slot: int32): int32 {
   let i = at;
   const negative = body[i] === MINUS;
   if (negative) i += 1;
   let end = i + 9;
   let whole = 0;
-  let d = (body[i] as number) - ZERO;
+  let d = (body[i] ?? 0) - ZERO;
   if (!(d >= 0 && d <= 9)) return readAnyFloat(body, at, values, slot);
   while (d >= 0 && d <= 9 && i < end) {
     whole = (whole * 10 + d) | 0;
     i += 1;
-    d = (body[i] as number) - ZERO;
+    d = (body[i] ?? 0) - ZERO;
   }
   let value = whole;
   if (d === DOT - ZERO) {
@@ -51,11 +47,11 @@ export function readFloat(
     const dot = i;
     end = i + 8;
     let upper = 0;
-    d = (body[i] as number) - ZERO;
+    d = (body[i] ?? 0) - ZERO;
     while (d >= 0 && d <= 9 && i < end) {
       upper = (upper * 10 + d) | 0;
       i += 1;
-      d = (body[i] as number) - ZERO;
+      d = (body[i] ?? 0) - ZERO;
     }
     const mid = i;
     end = i + 9;
@@ -63,7 +59,7 @@ export function readFloat(
     while (d >= 0 && d <= 9 && i < end) {
       lower = (lower * 10 + d) | 0;
       i += 1;
-      d = (body[i] as number) - ZERO;
+      d = (body[i] ?? 0) - ZERO;
     }
     const high = whole * (POWERS[mid - dot] as number) + upper;
     const extra = i - mid;
@@ -76,11 +72,11 @@ export function readFloat(
     return readAnyFloat(body, at, values, slot);
   }
   values[slot] = negative ? -value : value;
-  return i;
+  return i | 0;
 }
 
 /** Parses any float. Numbers with an exponent are converted through a string. */
-function readAnyFloat(body: Uint8Array, at: number, values: FieldValue[], slot: number): number {
+function readAnyFloat(body: Uint8Array, at: int32, values: FieldValue[], slot: int32): int32 {
   let i = at;
   const negative = body[i] === MINUS;
   if (negative) i += 1;
@@ -119,16 +115,16 @@ function readAnyFloat(body: Uint8Array, at: number, values: FieldValue[], slot: 
   // The fast conversions could not guarantee correct rounding, so convert through a string.
   if (Number.isNaN(value)) value = Number(ascii(body, first, i));
   values[slot] = negative ? -value : value;
-  return i;
+  return i | 0;
 }
 
 function readExponent(
   body: Uint8Array,
-  at: number,
-  mark: number,
+  at: int32,
+  mark: int32,
   values: FieldValue[],
-  slot: number,
-): number {
+  slot: int32,
+): int32 {
   let i = mark + 1;
   if (body[i] === MINUS || body[i] === PLUS) i += 1;
   const digitsAt = i;
@@ -137,14 +133,14 @@ function readExponent(
   const value = Number(ascii(body, at, i));
   if (!Number.isFinite(value)) return UNKNOWN;
   if (slot >= 0) values[slot] = value;
-  return i;
+  return i | 0;
 }
 
 /**
  * Validates a float without converting it. Decimals are checked four at a time, while the short
  * integer part is faster byte by byte. Other forms fall back to `checkAnyFloat`.
  */
-export function checkFloat(body: Uint8Array, view: DataView, at: number, end: number): number {
+export function checkFloat(body: Uint8Array, view: DataView, at: int32, end: int32): int32 {
   let i = at;
   while (isDigit(body[i])) i += 1;
   if (i === at) return checkAnyFloat(body, at);
@@ -161,7 +157,7 @@ export function checkFloat(body: Uint8Array, view: DataView, at: number, end: nu
   return mayHaveExponent || i - at > FLOAT_DIGITS_MAX ? checkAnyFloat(body, at) : i;
 }
 
-function checkAnyFloat(body: Uint8Array, at: number): number {
+function checkAnyFloat(body: Uint8Array, at: int32): int32 {
   let i = at;
   if (body[i] === MINUS) i += 1;
   const first = i;

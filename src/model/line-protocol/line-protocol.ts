@@ -279,7 +279,7 @@ export class LineProtocolCursor implements PointCursor {
       guess !== undefined &&
       at + guess.length < end &&
       body[at + guess.length] === SPACE &&
-      sameBytes(guess.view, guess.at, view, at, guess.length)
+      sameBytes(guess.view, guess.at | 0, view, at | 0, guess.length | 0)
     ) {
       this.#space.last = guess;
       return guess.plain ? guess : undefined;
@@ -340,7 +340,11 @@ export class LineProtocolCursor implements PointCursor {
   #stamp(body: Uint8Array, view: DataView, from: number, end: number): number {
     const size = this.#stampSize;
     // Consecutive lines usually have the same timestamp, so compare with the previous one first.
-    if (size > 0 && from + size <= end && sameBytes(view, this.#stampAt, view, from, size)) {
+    if (
+      size > 0 &&
+      from + size <= end &&
+      sameBytes(view, this.#stampAt | 0, view, from | 0, size | 0)
+    ) {
       return from + size;
     }
     this.#stampSize = 0;
@@ -355,14 +359,14 @@ export class LineProtocolCursor implements PointCursor {
   #newStamp(body: Uint8Array, start: number): number {
     let i = start;
     let head = 0;
-    for (let d = (body[i] as number) - ZERO; d >= 0 && d <= 9; d = (body[i] as number) - ZERO) {
+    for (let d = (body[i] ?? 0) - ZERO; d >= 0 && d <= 9; d = (body[i] ?? 0) - ZERO) {
       if (i - start < 13) head = head * 10 + d;
       else break;
       i += 1;
     }
     const tailStart = i;
     let tail = 0;
-    for (let d = (body[i] as number) - ZERO; d >= 0 && d <= 9; d = (body[i] as number) - ZERO) {
+    for (let d = (body[i] ?? 0) - ZERO; d >= 0 && d <= 9; d = (body[i] ?? 0) - ZERO) {
       tail = tail * 10 + d;
       i += 1;
     }

@@ -6,6 +6,7 @@
  * bounds checks, so the caller must guarantee a trailing newline.
  */
 
+import type { int32 } from "bun";
 import { fromBigInt, INT64_MAX, INT64_MIN } from "#lib/int64.ts";
 import type { FieldValue } from "../shape.ts";
 import { ascii, isDigit, NO_VALUES, UNKNOWN, utf8 } from "./bytes.ts";
@@ -41,7 +42,7 @@ const INT_DIGITS_SAFE = 18;
 
 /** Returns the offset of the first unescaped space, or `UNKNOWN` if the line ends first. */
 export function scanKey(body: Uint8Array, view: DataView, at: number, end: number): number {
-  let i = at;
+  let i = at | 0;
   for (; i + 4 <= end; i += 4) {
     const four = view.getInt32(i, true);
     if ((bytesEqualTo(four, FOUR_SPACES) | bytesEqualTo(four, FOUR_NEWLINES)) !== 0) break;
@@ -49,7 +50,7 @@ export function scanKey(body: Uint8Array, view: DataView, at: number, end: numbe
   for (; i < end; i++) {
     const byte = body[i] as number;
     if (byte > SPACE) continue;
-    if (byte === SPACE && i > at && body[i - 1] !== BACKSLASH) return i;
+    if (byte === SPACE && i > at && body[i - 1] !== BACKSLASH) return i | 0;
     if (byte === NEWLINE && body[i - 1] !== BACKSLASH) return UNKNOWN;
   }
   return UNKNOWN;
@@ -60,11 +61,11 @@ export function readValue(
   code: number,
   body: Uint8Array,
   view: DataView,
-  at: number,
-  end: number,
+  at: int32,
+  end: int32,
   values: FieldValue[],
-  slot: number,
-): number {
+  slot: int32,
+): int32 {
   if (code === FLOAT)
     return slot < 0 ? checkFloat(body, view, at, end) : readFloat(body, at, values, slot);
   if (code === INT)
@@ -75,14 +76,14 @@ export function readValue(
 }
 
 /** True if `at`, a result of `readValue`, is the end of the whole value. */
-export function endsValue(body: Uint8Array, at: number): boolean {
+export function endsValue(body: Uint8Array, at: int32): boolean {
   if (at === UNKNOWN) return false;
   const byte = body[at];
   return byte === COMMA || byte === SPACE || byte === NEWLINE || byte === RETURN;
 }
 
 /** Validates an integer without converting it. */
-function checkInt(body: Uint8Array, view: DataView, at: number, end: number): number {
+function checkInt(body: Uint8Array, view: DataView, at: int32, end: int32): int32 {
   let i = at;
   for (; ; i += 4) {
     if (i + 4 > end) return readInt(body, at, NO_VALUES, -1);
@@ -93,54 +94,54 @@ function checkInt(body: Uint8Array, view: DataView, at: number, end: number): nu
   }
   const isInRange =
     i > at && (i - at <= INT_DIGITS_SAFE || (i - at === INT_DIGITS_SAFE + 1 && body[at] !== NINE));
-  return isInRange && body[i] === LOWER_I ? i + 1 : readInt(body, at, NO_VALUES, -1);
+  return isInRange && body[i] === LOWER_I ? (i + 1) | 0 : readInt(body, at, NO_VALUES, -1);
 }
 
-function readInt(body: Uint8Array, at: number, values: FieldValue[], slot: number): number {
+function readInt(body: Uint8Array, at: int32, values: FieldValue[], slot: int32): int32 {
   let i = at;
   const negative = body[i] === MINUS;
   if (negative) i += 1;
   const first = i;
   let value = 0;
-  for (let d = (body[i] as number) - ZERO; d >= 0 && d <= 9; d = (body[i] as number) - ZERO) {
+  for (let d = (body[i] ?? 0) - ZERO; d >= 0 && d <= 9; d = (body[i] ?? 0) - ZERO) {
     value = value * 10 + d;
     i += 1;
   }
   if (i === first || body[i] !== LOWER_I) return UNKNOWN;
   if (value <= MAX) {
     if (slot >= 0) values[slot] = negative ? 0 - value : value;
-    return i + 1;
+    return (i + 1) | 0;
   }
   const exact = BigInt(ascii(body, at, i));
   if (exact > INT64_MAX || exact < INT64_MIN) return UNKNOWN;
   if (slot >= 0) values[slot] = fromBigInt(exact);
-  return i + 1;
+  return (i + 1) | 0;
 }
 
-function readUint(body: Uint8Array, at: number, values: FieldValue[], slot: number): number {
+function readUint(body: Uint8Array, at: int32, values: FieldValue[], slot: int32): int32 {
   let i = at;
   let small = 0;
-  for (; isDigit(body[i]); i++) small = small * 10 + ((body[i] as number) - ZERO);
+  for (; isDigit(body[i]); i++) small = small * 10 + ((body[i] ?? 0) - ZERO);
   if (i === at || body[i] !== LOWER_U) return UNKNOWN;
   if (small <= MAX) {
     if (slot >= 0) values[slot] = small;
-    return i + 1;
+    return (i + 1) | 0;
   }
   const value = BigInt(ascii(body, at, i));
   if (value > 18446744073709551615n) return UNKNOWN;
   if (slot >= 0) values[slot] = toUnsigned(value);
-  return i + 1;
+  return (i + 1) | 0;
 }
 
 /** Parses a quoted string and returns the offset after its closing quote. */
 function readString(
   body: Uint8Array,
   view: DataView,
-  at: number,
-  end: number,
+  at: int32,
+  end: int32,
   values: FieldValue[],
-  slot: number,
-): number {
+  slot: int32,
+): int32 {
   if (body[at] !== QUOTE) return UNKNOWN;
   let i = at + 1;
   let plain = true;
@@ -168,7 +169,7 @@ function readString(
   } else if (slot === DEFERRED && bits >= 128 && utf8(body, at + 1, i) === undefined) {
     return UNKNOWN;
   }
-  return i + 1;
+  return (i + 1) | 0;
 }
 
 const BOOLEANS: readonly (readonly [text: Uint8Array, value: boolean])[] = [
@@ -184,17 +185,17 @@ const BOOLEANS: readonly (readonly [text: Uint8Array, value: boolean])[] = [
   "FALSE",
 ].map((text) => [new TextEncoder().encode(text), /^t/i.test(text)] as const);
 
-function readBoolean(body: Uint8Array, at: number, values: FieldValue[], slot: number): number {
+function readBoolean(body: Uint8Array, at: int32, values: FieldValue[], slot: int32): int32 {
   for (const [text, value] of BOOLEANS) {
     if (!startsWith(body, at, text)) continue;
-    if (!endsValue(body, at + text.length)) continue;
+    if (!endsValue(body, (at + text.length) | 0)) continue;
     if (slot >= 0) values[slot] = value;
-    return at + text.length;
+    return (at + text.length) | 0;
   }
   return UNKNOWN;
 }
 
-function startsWith(body: Uint8Array, at: number, text: Uint8Array): boolean {
+function startsWith(body: Uint8Array, at: int32, text: Uint8Array): boolean {
   for (let i = 0; i < text.length; i++) if (body[at + i] !== text[i]) return false;
   return true;
 }

@@ -1,39 +1,29 @@
-/**
- * Compares bytes and finds digits several bytes at a time. Eight-byte words are read as float64,
- * because JavaScript has no fast 64-bit integer.
- */
+/** Compares bytes and finds digits four bytes at a time. */
 
-export const WORD_BYTES = 8;
+import type { int32 } from "bun";
 
+const WORD_BYTES = 4;
 const ZEROS = 0x30303030;
 /** Adding this to four bytes sets the high bit of each byte greater than "9". */
 const BEYOND_NINE = 0x46464646;
 export const HIGH_BITS = 0x80808080 | 0;
 
-/** True if float equality with this word implies byte equality. That is not so for ±0 and NaN. */
-export function isExactWord(word: number): boolean {
-  return word > 0 || word < 0;
-}
-
 /** Compares two byte ranges of `length` bytes. Both must be within their views. */
 export function sameBytes(
   a: DataView,
-  aAt: number,
+  aAt: int32,
   b: DataView,
-  bAt: number,
-  length: number,
+  bAt: int32,
+  length: int32,
 ): boolean {
   const last = length - WORD_BYTES;
   if (last < 0) return sameByteByByte(a, aAt, b, bAt, length);
   // The last word may overlap the previous one.
-  for (let i = 0; ; i += WORD_BYTES) {
+  for (let i = 0; i < length; i += WORD_BYTES) {
     const at = i < last ? i : last;
-    const word = a.getFloat64(aAt + at, true);
-    if (word !== b.getFloat64(bAt + at, true) || word === 0) {
-      if (isExactWord(word) || !sameByteByByte(a, aAt + at, b, bAt + at, WORD_BYTES)) return false;
-    }
-    if (at === last) return true;
+    if (a.getInt32(aAt + at, true) !== b.getInt32(bAt + at, true)) return false;
   }
+  return true;
 }
 
 function sameByteByByte(
