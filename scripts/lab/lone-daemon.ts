@@ -52,6 +52,9 @@ async function configure(options: LoneOptions) {
   const port = await freePort("127.0.0.1");
   const [gossip, rpc] = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
   const at = (name: string) => JSON.stringify(join(directory, name));
+  // Their default addresses could be those of a developer's own servers.
+  const disabled = (name: string): string =>
+    sections.includes(`[[${name}]]`) ? "" : `[[${name}]]\n  enabled = false\n`;
   const path = join(directory, "kapacitor.conf");
   writeFileSync(
     path,
@@ -72,7 +75,7 @@ ${http}
   dir = ${at("tasks")}
 [logging]
   file = "STDERR"
-${sections.includes("[[influxdb]]") ? "" : "[[influxdb]]\n  enabled = false\n"}${sections}
+${disabled("influxdb")}${disabled("prometheus")}${sections}
 `,
   );
   return { port, path, log: daemonLog("lone") ?? join(directory, "kapacitor.log") };

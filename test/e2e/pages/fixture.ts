@@ -21,9 +21,7 @@ export async function openUiFixture(directory: string): Promise<UiFixture> {
     hostname: "127.0.0.1",
     fetch: ({ url }) => new Response("", { status: url.endsWith("/refuses") ? 400 : 200 }),
   });
-  // The rule editor would query the default address.
-  const sections = "[[prometheus]]\nenabled = false";
-  const [daemon, browser] = await Promise.all([startLone({ directory, sections }), openBrowser()]);
+  const [daemon, browser] = await Promise.all([startLone({ directory }), openBrowser()]);
   return {
     daemon,
     browser,

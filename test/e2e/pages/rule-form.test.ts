@@ -24,8 +24,7 @@ describe.skipIf(missing !== undefined)(`the rule form ${missing ?? ""}`, () => {
   let browser: Browser;
 
   beforeAll(async () => {
-    const sections = "[[prometheus]]\nenabled = false";
-    [daemon, browser] = await Promise.all([startLone({ directory, sections }), openBrowser()]);
+    [daemon, browser] = await Promise.all([startLone({ directory }), openBrowser()]);
     const lines = ["cpu", "http_response", "net"].flatMap((input) =>
       new TelegrafAgent(input, "web1").gather(Date.now()),
     );
