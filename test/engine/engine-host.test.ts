@@ -1,5 +1,11 @@
 import { describe, expect, test } from "bun:test";
-import { BACKLOG_WRITES_MAX, LONG_RUN_MS, SLICE_CHECK_LINES, SLICE_MS } from "#engine/limits.ts";
+import {
+  BACKLOG_WRITES_MAX,
+  LONG_RUN_MS,
+  RUN_POINTS_MAX,
+  SLICE_CHECK_LINES,
+  SLICE_MS,
+} from "#engine/limits.ts";
 import { defineNode } from "#engine/node.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import type { WriteOutcome } from "#engine/ports.ts";
@@ -157,7 +163,7 @@ describe("writing", () => {
     let collected = 0;
     const gone = new FinalizationRegistry(() => collected++);
     const write = (): Promise<unknown> => {
-      const body = new TextEncoder().encode(lines(300));
+      const body = new TextEncoder().encode(lines(0.625 * RUN_POINTS_MAX));
       gone.register(body, undefined);
       return t.engine.write({ db: "db", rp: "rp", precision: "ns", body });
     };

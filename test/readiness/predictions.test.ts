@@ -104,6 +104,7 @@ function isTicked(site): boolean {
       handlers: tasks.handlers,
       clock,
       silences,
+      plans: { list: () => [] },
       delivery: alerts.reports,
     };
     const verdicts = new Verdicts(deps, [], cluster.routes.inhibition, await readSenders(deps));

@@ -37,15 +37,17 @@ function outcome(t: TestEngine, task: string) {
 }
 
 /** Points with late ones, gaps, and fields that are missing or of another type. */
-function lines(random: SeededRandom, count: number): readonly string[] {
+function lines(random: SeededRandom, count: number, without = ""): readonly string[] {
   let second = 1_000;
-  return Array.from({ length: count }, () => {
+  return Array.from({ length: count }, (_, i) => {
     second += random.below(20) === 0 ? 25 : random.below(3);
-    const at = second - (random.below(6) === 0 ? random.below(15) : 0);
+    const at = second - (random.below(6) === 0 && without !== "late" ? random.below(15) : 0);
     const odd = random.below(12);
+    const isInteger = odd === 1 && without !== "types";
     const field =
-      odd === 0 ? "w=1" : odd === 1 ? `v=${random.below(9)}i` : `v=${random.below(1000) / 7}`;
-    return `m,h=h${random.below(3)} ${field} ${at}${String(random.below(1e9)).padStart(9, "0")}\n`;
+      odd === 0 ? "w=1" : isInteger ? `v=${random.below(9)}i` : `v=${random.below(1000) / 7}`;
+    const [host, ns] = [random.below(3), without === "late" ? i : random.below(1e9)];
+    return `m,h=h${host} ${field} ${at}${String(ns).padStart(9, "0")}\n`;
   });
 }
 
@@ -71,13 +73,14 @@ describe("a tumbling window", () => {
     ["|barrier().idle(3s)", ".period(10s).every(10s).align()", "sum"],
     ["|barrier().idle(3s).delete(TRUE)", ".period(10s).every(10s)", "count"],
   ])("gives the same results without buffering: %s %s %s", async (before, window, fn) => {
-    for (let seed = 1; seed <= 8; seed++) {
+    for (let seed = 1; seed <= 16; seed++) {
       const random = new SeededRandom(seed);
       const t = new TestEngine();
       const [folds, keeps] = pair(before, window, fn);
       expect(t.start("folds", folds)).toEqual({ kind: "started" });
       expect(t.start("keeps", keeps)).toEqual({ kind: "started" });
-      const all = lines(random, 300);
+      // A window's first point decides the type, and only a buffer can put a late point first.
+      const all = lines(random, 300, seed % 2 === 0 ? "late" : "types");
       for (let i = 0; i < all.length;) {
         const size = 1 + random.below(20);
         await t.write(all.slice(i, i + size).join(""));
