@@ -10,10 +10,15 @@
 import type { Clock } from "#lib/clock.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Point } from "#model/point.ts";
-import { INPUT_LOG_MS, INPUT_LOG_POINTS_MAX, INPUT_LOG_POINTS_MIN } from "../limits.ts";
+import {
+  INPUT_LOG_MS,
+  INPUT_LOG_POINTS_MAX,
+  INPUT_LOG_POINTS_MIN,
+  SAME_WRITE_MS,
+} from "../limits.ts";
 import type { ForkTarget } from "../runtime/fork.ts";
 import { type FieldNeeds, NO_FIELDS } from "../runtime/projection.ts";
-import { classify } from "../time/series-mark.ts";
+import { classify, replayMsOf } from "../time/series-mark.ts";
 import { SeriesTallies, type Tally } from "./series-tallies.ts";
 
 /** Identifies a point on any member. */
@@ -66,8 +71,6 @@ const [ARRIVED, PREVIOUS, SUM, KIND, DIGEST, STRIDE] = [2, 3, 4, 5, 6, 7];
 const [IN_ORDER, NEUTRAL, NEUTRAL_LATE, LATE, REPEATED] = [0, 1, 2, 3, 4];
 /** What each kind adds to the score. Sums of powers of two are exact. */
 const WEIGHTS = [1, 0, 0, 1 / 2, -1 / 1024];
-/** Lines with one series and timestamp that arrive within this time are parts of one point. */
-const SAME_WRITE_MS = 250;
 /** How many points of a series are searched for a late point's first copy, and for any other point. */
 const [REPEAT_STEPS_MAX, FIND_STEPS_MAX] = [32, 4_096];
 const FILTER_MASK = 0xfff;
@@ -353,8 +356,8 @@ export class InputLog implements ForkTarget {
       return false;
     }
     run.last = time;
-    // Members must compare their points again soon, but a replay is much faster than real time.
-    const holdMs = Math.max(SAME_WRITE_MS, (time - run.first) / 2);
+    // Members must compare their points again soon.
+    const holdMs = replayMsOf(time - run.first);
     // Their wall clocks differ, and must not change a score.
     return classify(run, time, { wallMs: Number.NaN, monoMs: nowMs }, holdMs) === "clock step";
   }

@@ -4,7 +4,12 @@
  */
 
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
-import { BACKFILL_STEP_MS, CLOCK_TOLERANCE_MS, OLD_POINT_HOLD_MS } from "../limits.ts";
+import {
+  BACKFILL_STEP_MS,
+  CLOCK_TOLERANCE_MS,
+  OLD_POINT_HOLD_MS,
+  SAME_WRITE_MS,
+} from "../limits.ts";
 
 export type PointClass = "current" | "future" | "old" | "clock step";
 
@@ -83,6 +88,11 @@ export function holdMsOf({ intervalMs, newestMs }: Mark, ms: number): number {
   return Math.max(OLD_POINT_HOLD_MS, newestMs - ms < intervalMs / 2 ? 0 : 2 * intervalMs);
 }
 
+/** A replay is much faster than real time, so it needs less than this for a span of timestamps. */
+export function replayMsOf(spanMs: number): number {
+  return Math.max(SAME_WRITE_MS, spanMs / 2);
+}
+
 /** Two steps are the same interval if they differ by less than this factor. */
 const JITTER = 1.25;
 
@@ -92,11 +102,14 @@ export class SeriesMark implements Mark {
   oldSinceMs: number | undefined = undefined;
   /** The last step of the mark, or NaN after a point from the future that has not moved it. */
   #stepMs = 0;
+  /** The timestamp of the point that set `oldSinceMs`. Snapshots do not have it. */
+  #firstOldMs: number | undefined = undefined;
 
   /** Classifies the series' next point, and moves the mark. */
   record(ms: number, now: Now): PointClass {
     const kind = classify(this, ms, now);
     if (kind === "old") {
+      if (this.oldSinceMs === undefined) this.#firstOldMs = ms;
       this.oldSinceMs ??= now.monoMs;
       return kind;
     }
@@ -112,5 +125,11 @@ export class SeriesMark implements Mark {
     this.#stepMs = stepMs;
     this.newestMs = ms;
     return kind;
+  }
+
+  /** True if the old points up to `ms` have advanced like a clock, and not like a replay. */
+  keepsPace(ms: number, now: Now): boolean {
+    const spanMs = ms - (this.#firstOldMs ?? ms);
+    return spanMs > 0 && classify(this, ms, now, replayMsOf(spanMs)) === "clock step";
   }
 }

@@ -308,6 +308,46 @@ describe.each([
     expect(sender.levels).toBe(levels);
   });
 
+  test.each([
+    ["begins with the step", [86, 86, 40, 40, 40, 40]],
+    ["has only the first point after the step", [86, 40, 40, 40, 40, 40]],
+    ["has only the last point before the clock catches up", [40, 40, 40, 86, 40, 40]],
+  ])("fires after a clock step of under a minute, if the new incident %s", async (_, values) => {
+    const sender = await resolved();
+    for (const value of values) await sender.report(value, 1, { everyS: 5, offsetS: -45 });
+    await sender.report(40, 9, { offsetS: -45 });
+    expect(sender.levels).toBe("WARNING OK WARNING OK");
+  });
+
+  test("fires after a clock step of under a minute, and keeps firing until its reset", async () => {
+    const sender = await resolved(`.warnReset(lambda: "v" < 50)`);
+    await sender.report(86, 2, { offsetS: -50 });
+    await sender.report(60, 12, { offsetS: -50 });
+    expect(sender.levels).toBe("WARNING OK WARNING");
+  });
+
+  test.each([
+    ["faster than real time", [255, 265, 275, 285]],
+    ["newest first", [285, 275, 265, 255]],
+  ])("does not fire it again if several delayed writes arrive %s", async (_, times) => {
+    const sender = await resolved();
+    for (const time of times) {
+      await sender.write(86, [NOW_S + time]);
+      await sender.wait(2);
+    }
+    await sender.report(40, 9);
+    expect(sender.levels).toBe("WARNING OK");
+  });
+
+  test("does not fire it again if a second sender lags, between current points", async () => {
+    const sender = await resolved();
+    for (let i = 0; i < 9; i++) {
+      await sender.write(86, [sender.nowS - 115]);
+      await sender.report(40, 1);
+    }
+    expect(sender.levels).toBe("WARNING OK");
+  });
+
   test("fires at once if the clock has stepped back some minutes before", async () => {
     const sender = await resolved();
     await sender.report(40, 12, { offsetS: -300 });

@@ -92,6 +92,10 @@ test("the point that ends the wait after a clock step sets the level, as on one 
   expect(history.map(({ level }) => level)).toEqual([WARNING, CRITICAL, WARNING, CRITICAL]);
 });
 
+test("an incident just after a clock step of 20 seconds pages, on one server as in a cluster", () => {
+  expect(violations(ORDER_PLANS.clocks(997170193, 3))).toEqual([]);
+});
+
 test("a late failure pages although another late one was stamped just before it", () => {
   expect(violations(ORDER_PLANS.overwrites(514011371, 2))).toEqual([]);
 });

@@ -82,7 +82,7 @@ function dueChanges(plan: Plan, host: string, next: Rule, hold: number): string[
   const changes: string[] = [];
   let current: Level = OK;
   let [newest, oldSince, followsHeld] = [-Infinity, Infinity, false];
-  let wasAhead = false;
+  let [wasAhead, firstOld] = [false, 0];
   /** The time of the last point that has counted, and was not OK. */
   let firing = -Infinity;
   let incident = { from: 0, to: -Infinity, peak: OK as Level };
@@ -102,9 +102,12 @@ function dueChanges(plan: Plan, host: string, next: Rule, hold: number): string[
       const lead = newest - (second + 0.5);
       const isCorrected = lead > FUTURE_SECONDS && 2 * Math.abs(time - (second + 0.5)) < lead;
       const isOld = time < newest && !isCorrected;
+      if (oldSince === Infinity) firstOld = time;
       oldSince = isOld ? Math.min(oldSince, second) : Infinity;
+      const keepsPace = isOld && time > firstOld && time - firstOld <= 2 * (second - oldSince);
       let counts = !isOld || second - oldSince >= hold;
       const level = next(point, followsHeld && !(isOld && counts));
+      if (current === OK && keepsPace && (level || repeated)) counts = true;
       if (current === OK && level && !counts) {
         // An incident covers as much time after its last firing point as before it.
         const isCovered = time < incident.to && time - firing <= firing - incident.from;
