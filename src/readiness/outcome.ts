@@ -20,6 +20,8 @@ export interface Outcome {
   readonly place?: ReadinessPlace;
   /** The receivers and handlers that get the alerts. */
   readonly routes?: readonly string[];
+  /** Those of `routes` that may wake somebody. */
+  readonly waking?: readonly string[];
   /** Whom they wake now. */
   readonly woken?: string;
   readonly notes?: readonly Note[];

@@ -130,11 +130,11 @@ export class Verdicts {
   /** Without `equal`, one firing alert mutes the alerts of all hosts. */
   #inhibiting(
     labels: Labels | undefined,
-    { routes = [] }: Outcome,
+    { waking = [] }: Outcome,
     taken: readonly Route[],
   ): Verdict | undefined {
     // An inhibition rule does not apply to the handlers of a topic or script.
-    if (!labels || !routes.every((name) => taken.some(({ receiver }) => receiver === name)))
+    if (!labels || !waking.every((name) => taken.some(({ receiver }) => receiver === name)))
       return undefined;
     const source = this.#inhibition.find(labels, (_id, { equal }) => equal.length === 0);
     if (source === undefined) return undefined;

@@ -86,6 +86,7 @@ export class WakingPaths {
     return this.#outcomes.getOrInsertComputed(key, () => ({
       ...this.#worstOfWeek(reached, routes, recipientsAt),
       routes: [...new Set(reached.map(nameOf))],
+      waking: this.#waking(reached, routes).map(nameOf),
       notes: this.#notesOn(reached, routes),
     }));
   }
@@ -114,15 +115,17 @@ export class WakingPaths {
     return worst as Outcome;
   }
 
+  #waking(reached: readonly Recipient[], routes: readonly Route[]): readonly Recipient[] {
+    return reached.filter((one) => this.#periodOf(one, routes, this.#week.from).wakes !== "no");
+  }
+
   #notesOn(reached: readonly Recipient[], routes: readonly Route[]): readonly Note[] {
     const { directory } = this.#deps.oncall;
     const notes = reached.flatMap(({ handler, topic }) => {
       const named = this.#escalations.get(keyOf(topic, handler));
       return named ? escalationNotes(directory, named, this.#week, (id) => this.#ringing(id)) : [];
     });
-    const [only, ...others] = reached.filter(
-      (one) => this.#periodOf(one, routes, this.#week.from).wakes !== "no",
-    );
+    const [only, ...others] = this.#waking(reached, routes);
     if (only === undefined || others.length > 0 || !this.#ringsOnce(only, routes)) return notes;
     const text = `critical alerts to ${nameOf(only)} ring once, with no later step, fallback or repeat within an hour`;
     const advice = "add a second step or a repeat, in case the first page is missed";

@@ -649,6 +649,15 @@ test("an inhibition rule without equal is a finding while its source fires", asy
   expect(await under("")).toEqual([
     expect.stringMatching(/are inhibited while HostDown fires .* line \d+ has no equal$/),
   ]);
+  const besideHandler = async (kind, options) => {
+    await api("POST", "alerts/topics/all-hosts/handlers", { id: "own", kind, options });
+    const findings = await under("");
+    await api("DELETE", "alerts/topics/all-hosts/handlers/own");
+    return findings.length;
+  };
+  // The inhibition does not apply to either handler, but a log wakes nobody.
+  expect(await besideHandler("log", { path: "/dev/null" })).toBe(1);
+  expect(await besideHandler("ntfy", { topic: "own" })).toBe(0);
 });
 
 test("a severity that no list or route names is information", async () => {
