@@ -33,6 +33,11 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     ["1 lost, 0 false: threshold c"],
   ],
   [
+    "a plain handler misses a warning between two criticals when one member dies and the next is offline",
+    "reference/clocks 997170182 --members 3",
+    ["2 lost, 0 false: threshold-inline b", "2 lost, 0 false: threshold b"],
+  ],
+  [
     "a reply to a replaced process exceeds udp-packet-max",
     "cluster/membership 110163",
     ["A6 at 16.919 s, member 0: datagram of 553 bytes"],
