@@ -252,3 +252,5 @@ export const UNSYNCED_WAITS_MAX = 2;
 export const UNSYNCED_WINDOW_DELAYS = 12;
 /** A member without peers, data and a known network holds its events for at most this long. */
 export const OFFLINE_HOLD_MS_MAX = 600_000;
+/** After being offline, a member holds its events for this long until its own partition connects. */
+export const OWN_PARTITION_WAIT_MS = 2_000;

@@ -11,6 +11,7 @@
 
 import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
+import { isInOtherPartition } from "#cluster/partitions.ts";
 import type { MemberId, Membership, Rpc } from "#cluster/ports.ts";
 import { SILENCE_MAX_MS } from "#cluster/rpc/limits.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
@@ -20,6 +21,7 @@ import { readStanding } from "./calls/read-standing.ts";
 import {
   GRACE_MS,
   OFFLINE_HOLD_MS_MAX,
+  OWN_PARTITION_WAIT_MS,
   RETURN_SYNCS_MAX,
   SETTLE_WAIT_MAX_MS,
   UNSYNCED_WAITS_MAX,
@@ -133,8 +135,17 @@ export class Standing {
   get holdsEvents(): boolean {
     if (this.isReturning) return true;
     const { clock, receivers } = this.#deps;
-    if (!this.#isIsolated || receivers.reach === "remote") return false;
+    if (!this.#isIsolated) return this.#awaitsOwnPartition;
+    if (receivers.reach === "remote") return false;
     return receivers.reach === "none" || clock.monoMs() < this.#holdUntilMs;
+  }
+
+  /** Any peer can end a return, but only one of this partition has the points that were missed. */
+  get #awaitsOwnPartition(): boolean {
+    const { clock, membership, rpc } = this.#deps;
+    if (clock.monoMs() - this.offlineAtMs >= OWN_PARTITION_WAIT_MS) return false;
+    const own = this.#peers().filter((id) => !isInOtherPartition(membership.view(), id));
+    return own.length > 0 && own.every((id) => rpc.links.get(id) !== "up");
   }
 
   /** False if a missing check-in, point or member may only mean that this member has not heard it. */

@@ -1,6 +1,7 @@
 /** Two partitions of two members, compared with one server that gets every point. */
 
 import { expect, test } from "bun:test";
+import { CRITICAL } from "#alert/level.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { DBRP } from "../histories/definitions.ts";
@@ -103,4 +104,27 @@ test("the cluster detects members that get different hosts although no data part
   expect(splitsOf(declared).flat()).toEqual([]);
   const losesWrite = (member, _host, second) => second !== 6 + member;
   expect(splitsOf({ ...undeclared, taskRedundancy: 2, gets: losesWrite }).flat()).toEqual([]);
+});
+
+/** Member 2 shares its partition with member 0. In this run, it reconnects to member 3 first. */
+function returningPlan(): Plan {
+  const plan = partitionPlan(997170199, 2);
+  return { ...plan, seconds: 34, faults: plan.faults.slice(0, 1) };
+}
+
+test("a member that was offline reports no healthy host as silent if another partition responds first", () => {
+  expect(differences(returningPlan())).toEqual([]);
+});
+
+test("a member that was offline reports a silent host although the rest of its partition is down", () => {
+  const plan = returningPlan();
+  const [{ atMs, forMs }] = plan.faults;
+  const play = new Play({
+    ...plan,
+    faults: [...plan.faults, { kind: "power off", member: 0, atMs, forMs: 60_000 }],
+    valueAt: (host, second) => (host === "a" && second > 10 ? undefined : 0),
+  });
+  const history = play.runUntil(40).histories().get("deadman4 a");
+  expect(history.map(({ level }) => level)).toEqual([CRITICAL]);
+  expect(history[0].atMs - atMs - forMs).toBeLessThan(3_000);
 });
