@@ -24,10 +24,15 @@ describe.skipIf(browserMissing() !== undefined)("the complete product is install
   afterAll(() => rmSync(work, { recursive: true, force: true }));
 
   /** The editor has the most libraries, and loads them lazily. */
-  async function opensEditor(_client, url) {
+  async function opensEditor(client, url) {
     const browser = await openBrowser();
     try {
       const { page, faults } = await openPage(browser, url);
+      await page.goto(/http\S+/.exec(await client("sign-in"))[0]);
+      await page.getByLabel("Username").fill("eva");
+      await page.getByLabel("Password").fill("long-enough");
+      await page.getByRole("button", { name: "Create administrator" }).click();
+      await page.locator(".who summary").getByText("eva").waitFor();
       await page.goto(`${url}/#editor?id=cpu`);
       await page.locator(".cm-editor").getByText("installed").waitFor();
       // The editor starts a backtest, for which this server has no InfluxDB.

@@ -47,6 +47,7 @@ export async function mainJob(installed: Installed): Promise<string> {
     KAPACITOR_HTTP_BIND_ADDRESS: `127.0.0.1:${api}`,
     KAPACITOR_CLUSTER_BIND_ADDRESS: `127.0.0.1:${gossip}`,
     KAPACITOR_RPC_BIND_ADDRESS: `127.0.0.1:${rpc}`,
+    KAPACITOR_INFLUXDB_0_ENABLED: "false",
   };
   const log = Bun.file(daemonLog("installed") ?? join(folder, "kapacitor.log"));
   const run = [
