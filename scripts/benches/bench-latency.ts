@@ -71,7 +71,7 @@ const ENVIRONMENT = ["KAPACITOR_HTTP_AUTH_ENABLED=true", "KAPACITOR_AUTH_ENABLED
 async function logins(scale: number): Promise<Figures> {
   await using receiver = await Receiver.start();
   await using daemon = await BenchDaemon.start({ environment: ENVIRONMENT });
-  await daemon.request("/users", { name: "root", password: "long-secret", type: "admin" });
+  await daemon.command("user", "add", "root", "-admin", "-password", "long-secret");
   const agents = Array.from({ length: Math.ceil(AGENTS * scale) }, (_, i) => `agent${i}`);
   for (const name of agents) {
     const permissions = ["write_points"];

@@ -135,7 +135,7 @@ const SHARED_PROCESS: readonly (readonly string[])[] = [
  */
 const JOINED_IN_DEFAULT_TIER: readonly (readonly string[])[] = [
   ["agreement", "alert"],
-  ["sim", "sim/edits", "sim/paging"],
+  ["sim", "sim/edits", "sim/late-data", "sim/paging"],
   ["cluster", "daemon", "ingest", "udf"],
   ["domain", "lib", "manual", "matchers", "template", "ui"],
   ["engine/nodes", "engine/overload"],
@@ -231,7 +231,7 @@ function groupOf(folder: string, groups: readonly (readonly string[])[]): string
  */
 export function folderOf(file: string): string {
   return (
-    /^test\/(sim\/(edits|histories|paging|reference)|engine\/(nodes|overload)|[^/]+)\//.exec(
+    /^test\/(sim\/(edits|histories|late-data|paging|reference)|engine\/(nodes|overload)|[^/]+)\//.exec(
       file,
     )?.[0] ?? file
   );

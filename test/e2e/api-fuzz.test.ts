@@ -311,6 +311,8 @@ function fault({ operation, method, target }: Sent, { status, text }: Answer): s
     if (typeof parsed === "string" && operationsAt(method, path)[0]?.stringErrors) return "";
     const { error, message, status: said, errorType } = parsed;
     const isPrometheus = target.includes("/api/v1/") && said === "error" && errorType !== "";
+    // OTLP prescribes its own form.
+    if (path.endsWith("/v1/metrics") && typeof message === "string") return "";
     const isGood = typeof error === "string" && (error === message || isPrometheus);
     return isGood ? "" : `not the shape of errors: ${text}`;
   } catch {
@@ -379,7 +381,7 @@ async function pipelined(port: number): Promise<string> {
   const first = `GET /kapacitor/v1/tasks/none HTTP/1.1\r\nHost: x\r\n\r\n`;
   const answer = await raw(port, bytesOf(`${first}GET ${PING} HTTP/1.1\r\n${HOST}\r\n`));
   const statuses = [...answer.matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, status]) => status);
-  return statuses.join() === "404,204" ? "" : `pipelining answered ${statuses.join()}`;
+  return statuses.join() === "401,204" ? "" : `pipelining answered ${statuses.join()}`;
 }
 
 async function rawFault(port: number, random: Random): Promise<string> {

@@ -67,10 +67,12 @@ describe("a cluster whose members stay", () => {
       ["OK", 20],
       ["CRITICAL", 15],
       ["OK", 15],
-      ["CRITICAL", 15],
-      ["OK", 30],
+      ["CRITICAL", 30],
+      ["OK", 40],
     ] as const;
-    for (const [level, second] of changes) await cluster.write(point("late", level, second));
+    // The copy of an old point counts once.
+    for (const [level, second] of changes.toSpliced(4, 0, ["CRITICAL", 15]))
+      await cluster.write(point("late", level, second));
     const keys = changes.map(([level, second]) => expected("late", level, second)).sort();
     expect(await cluster.arrivals(keys)).toEqual(keys);
     const last = cluster.webhook.received.at(-1);
@@ -226,19 +228,24 @@ describe("a cluster that loses members", () => {
 
   test("a host whose clock was once an hour ahead still alerts after a restart of every member", async () => {
     cluster = await TestCluster.open();
-    const ahead = Math.round(Date.now() / 1000) - BASE_SECONDS + 3_600;
+    const now = Math.round(Date.now() / 1000) - BASE_SECONDS;
+    const ahead = now + 3_600;
     await cluster.write(point("ahead", "CRITICAL", ahead));
-    await cluster.write(point("ahead", "OK", 1));
-    const before = [expected("ahead", "CRITICAL", ahead), expected("ahead", "OK", 1)];
+    await cluster.write(point("ahead", "OK", now + 1));
+    const before = [expected("ahead", "CRITICAL", ahead), expected("ahead", "OK", now + 1)];
     await cluster.arrivals(before);
     for (const { process } of cluster.members) {
       await process.kill("SIGTERM");
       await process.start();
       await cluster.settled();
     }
-    await cluster.write(point("ahead", "CRITICAL", 2));
-    await cluster.write(point("ahead", "OK", 3));
-    const keys = [...before, expected("ahead", "CRITICAL", 2), expected("ahead", "OK", 3)].sort();
+    await cluster.write(point("ahead", "CRITICAL", now + 2));
+    await cluster.write(point("ahead", "OK", now + 3));
+    const keys = [
+      ...before,
+      expected("ahead", "CRITICAL", now + 2),
+      expected("ahead", "OK", now + 3),
+    ].sort();
     expect(await cluster.arrivals(keys)).toEqual(keys);
   });
 
