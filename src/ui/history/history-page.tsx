@@ -34,19 +34,17 @@ const COVERAGE_TIME = { dateStyle: "medium", timeStyle: "short" } as const;
 interface Loaded {
   readonly summary: HistorySummary;
   readonly marks: readonly Mark[];
-  readonly isKnown: boolean;
   readonly query: HistoryQuery;
 }
 
 async function load(span: Span, filter: string, signal: AbortSignal): Promise<Loaded> {
   const now = Date.now();
   const query = buildQuery(span, filter, now);
-  const [summary, { marks }, session] = await Promise.all([
+  const [summary, { marks }] = await Promise.all([
     call("GET /alerts/history/summary", { query: { ...query, step: stepOf(span, now) }, signal }),
     call("GET /alerts/marks", { query: { since: query.since, until: query.until }, signal }),
-    call("GET /sessions", { signal }),
   ]);
-  return { summary, marks, isKnown: session.authentication, query };
+  return { summary, marks, query };
 }
 
 export function HistoryPage({ route }: { route: Route }) {
@@ -75,7 +73,7 @@ export function HistoryPage({ route }: { route: Route }) {
       </section>
     );
   }
-  const { summary, marks, isKnown, query } = data;
+  const { summary, marks, query } = data;
   const hasFilter = filter.trim() !== "";
   return (
     <section class="now">
@@ -130,7 +128,7 @@ export function HistoryPage({ route }: { route: Route }) {
           </Noisiest>
         </div>
       )}
-      <MarkList {...{ marks, isKnown, refresh }} />
+      <MarkList {...{ marks, refresh }} />
       {summary.events.length > 0 || hasFilter ? (
         <HistoryEvents query={query} marks={hasFilter ? [] : marks} round={at} />
       ) : (

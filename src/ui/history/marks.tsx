@@ -4,6 +4,7 @@ import { useRef, useState } from "preact/hooks";
 import type { Mark } from "#api/history.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { call } from "../api/api.ts";
+import { useOwnName, useUserName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { FormButtons, FormError, InputField, useSubmit } from "../components/form.tsx";
@@ -13,17 +14,12 @@ import { Name } from "../components/name.tsx";
 import { Permitted } from "../components/permitted.tsx";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 
-/** The localStorage key of the author name, which silences also use. */
-const AUTHOR_KEY = "kapacitor-author";
-
 interface Props {
   readonly marks: readonly Mark[];
-  /** Authentication is enabled, so the server sets the author. */
-  readonly isKnown: boolean;
   readonly refresh: () => void;
 }
 
-export function MarkList({ marks, isKnown, refresh }: Props) {
+export function MarkList({ marks, refresh }: Props) {
   const [isCreating, setCreating] = useState(false);
   const { errorText, runAction } = useActionRunner(refresh);
   const end = ({ id }: Mark): Promise<void> =>
@@ -45,7 +41,6 @@ export function MarkList({ marks, isKnown, refresh }: Props) {
       <ErrorMessage text={errorText} />
       {isCreating && (
         <MarkForm
-          isKnown={isKnown}
           onCancel={() => setCreating(false)}
           onDone={() => {
             setCreating(false);
@@ -84,23 +79,24 @@ export function MarkList({ marks, isKnown, refresh }: Props) {
 }
 
 interface FormProps {
-  readonly isKnown: boolean;
   readonly onDone: () => void;
   readonly onCancel: () => void;
 }
 
-function MarkForm({ isKnown, onDone, onCancel }: FormProps) {
+function MarkForm({ onDone, onCancel }: FormProps) {
   useRestoreFocus();
   const [text, setText] = useState("");
   const [time, setTime] = useState(() => formatTimeField(Date.now()));
-  const [author, setAuthor] = useState(() => localStorage.getItem(AUTHOR_KEY) ?? "");
+  const isKnown = useUserName() !== "";
+  const ownName = useOwnName();
+  const [author, setAuthor] = useState(ownName.name);
   const first = useRef<HTMLInputElement>(null);
   useInitialFocus(() => first.current);
   const at = parseTimeField(time).ms || Date.now();
   const { errorText, submit } = useSubmit(async () => {
     const user = author.trim();
     await call("POST /alerts/marks", { body: { text, time: new Date(at).toISOString(), user } });
-    if (!isKnown) localStorage.setItem(AUTHOR_KEY, user);
+    if (!isKnown) ownName.remember(user);
     onDone();
   });
   const isEmpty = text.trim() === "";

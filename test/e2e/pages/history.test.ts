@@ -126,7 +126,9 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
   test("after a restart, only handlers that have never sent anything are idle", async () => {
     const options = { path: join(directory, "new.log") };
     await api("POST", "/alerts/topics/disk/handlers", { id: "added", kind: "log", options });
-    expect(await api("GET", "/alerts/health")).not.toContain('"ok"');
+    const { handlers } = JSON.parse(await api("GET", "/alerts/health"));
+    const health = Object.fromEntries(handlers.map((one) => [one.handler, one.health]));
+    expect(health).toEqual({ added: "unused", file: "ok" });
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/#handlers`);
     const row = (id: string) =>
