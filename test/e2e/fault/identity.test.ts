@@ -1,5 +1,5 @@
 /**
- * Members that are not who they seem: a copied data directory, another cluster's member at a known address.
+ * Members that are not who they seem: a copied data directory, another server at a known address.
  */
 
 import { afterEach, expect, test } from "bun:test";
@@ -82,18 +82,18 @@ async function doctorOf({ apiPort, host }: Member): Promise<string> {
   return response.text();
 }
 
-/** Counters of packets and connections that were dropped for coming from another cluster. */
-async function foreign(member: Member): Promise<number> {
+/** Counters of packets and connections that were dropped because the server is in no cluster. */
+async function dropped(member: Member): Promise<number> {
   const { kapacitor } = (await getJson(member, "debug/vars")) as {
     readonly kapacitor: Readonly<Record<string, { readonly values: Record<string, number> }>>;
   };
   const counters = Object.values(kapacitor).flatMap(({ values }) => Object.entries(values));
   return counters
-    .filter(([name]) => /foreign.cluster/.test(name))
+    .filter(([name]) => /standalone/.test(name))
     .reduce((sum, [, count]) => sum + count, 0);
 }
 
-test("another cluster's member at a known address is ignored and counted", async () => {
+test("a standalone server at a member's address is ignored and counted", async () => {
   cluster = await TestCluster.open({ members: 2 });
   const lab = cluster;
   const [a, gone] = [lab.at(0), lab.at(1)];
@@ -111,7 +111,7 @@ test("another cluster's member at a known address is ignored and counted", async
   });
   const other = stranger;
   await until("packets for the other cluster are counted", async () => {
-    return (await foreign(other)) > 0;
+    return (await dropped(other)) > 0;
   });
   const seen = (await getJson(other, "cluster")) as { state: string; members: unknown[] };
   expect([seen.state, seen.members.length]).toEqual(["uninitialized", 1]);
