@@ -28,6 +28,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "kapacitor tour": "runs until it is interrupted: see e2e/tour.test.ts",
   "kapacitor tour -port 8400": "runs until it is interrupted: see e2e/tour.test.ts",
   "./scripts/bench peers": "needs other programs, and takes an hour",
+  "bun test --aot --isolate": "runs the unit tests and the simulators again",
   "./scripts/build": "builds the binary that ./scripts/test runs",
   "./scripts/test": "is what runs this",
   "./scripts/test --quick": "runs a part of what ./scripts/test does",
