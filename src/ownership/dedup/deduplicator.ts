@@ -14,6 +14,7 @@ import {
   type ResendEvent,
   type ResendRequest,
 } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Deps } from "../components.ts";
@@ -65,11 +66,12 @@ export class Deduplicator {
     const local = scope === "local" && !inline;
     const solo = local || alone;
     const isReported = isArbitrated(event, solo);
-    // The original of a resend has already been recorded.
-    if (inline && event.kind !== "resend") this.#deps.sink.record(event);
     const key = this.#key(event, solo);
     const known = events.get(key);
     const isSettled = known === undefined && recent.isSettled(key, event, self, undefined);
+    // The original of a resend has already been recorded, and an old duplicate changes no state.
+    const isOldCopy = (known !== undefined || isSettled) && this.#isOld(event);
+    if (inline && event.kind !== "resend" && !isOldCopy) this.#deps.sink.record(event);
     // The arbiter must get this member's events in order.
     if (isReported && (known !== undefined || isSettled)) startupEvents.raisedByPeer(event);
     if (known !== undefined) {
@@ -202,6 +204,11 @@ export class Deduplicator {
     // While sends are blocked, as after a start, the other members' topics may not be known yet.
     const isUnknown = dispatch.runner.mayClaim() === "held";
     return isUnknown ? inlineMembers.isOpen(topic) : inlineMembers.isShared(topic);
+  }
+
+  #isOld(event: OwnedEvent): boolean {
+    const state = this.#deps.ports.stateOf(event);
+    return state !== undefined && isLater(state.time, event.time);
   }
 
   /** A solo event cannot be a duplicate, so a counter is enough as its key. */

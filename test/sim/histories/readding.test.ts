@@ -134,11 +134,17 @@ test.each(["h", "inline"])(
   },
 );
 
-test.each(repeats([1, 20]))(
-  "lagging members lose no event while the first owner is removed and added again (latency: %i ms)",
-  (latencyMs) => {
+test.each([
+  { seed: 4, latencyMs: 20 },
+  ...repeats([
+    { seed: 1, latencyMs: 1 },
+    { seed: 1, latencyMs: 20 },
+  ]),
+])(
+  "lagging members lose no event while the first owner is removed and added again (seed $seed, $latencyMs ms)",
+  (given) => {
     const lagMs = 3 * TICK_MS;
-    const site = open({ lagMs, latencyMs });
+    const site = open({ ...given, lagMs });
     const stop = site.flap();
     site.cluster.run(1_000);
     site.remove();
