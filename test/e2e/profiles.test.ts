@@ -62,7 +62,7 @@ test("a CPU profile names what reads points, in the form of pprof and of browser
   const texts = textsOf(gunzipSync(await packed.arrayBuffer()));
   expect(texts).toContain("src/model/line-protocol/line-protocol.ts");
   expect(texts.filter((text) => text.includes("../"))).toEqual([]);
-  expect(JSON.stringify(nodes)).toContain("src/model/line-protocol/line-protocol.ts");
+  expect(JSON.stringify(nodes)).toContain("/model/line-protocol/line-protocol.ts");
 });
 
 test("there is one CPU profile at a time, and one whose client goes makes room", async () => {

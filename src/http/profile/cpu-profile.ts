@@ -97,7 +97,8 @@ function frameOf({ callFrame }: CallNode): Frame {
   };
 }
 
-/** Makes a source path relative to the build directory. */
+/** Makes a source path relative to the repository. The compiler's root is `src`. */
 function fileOf(url: string): string {
-  return url.replace(/^file:\/\//, "").replace(/^(\.\.\/)+/, "");
+  const path = url.replace(/^file:\/\//, "");
+  return path.replace("/$bunfs/root/", "src/").replace(/^(\.\.\/)+/, "");
 }
