@@ -60,10 +60,10 @@ describe("a receiver that wants every event, and was away", () => {
     "disk,host=b used=92 1700000010",
     "disk,host=b used=10 1700000020",
     "disk,host=b used=93 1700000005",
-    "disk,host=b used=93 1700000005",
+    "disk,host=b used=94 1700000005",
     "disk,host=b used=11 1700000025",
   ];
-  const messages = ["a 91", "b 92", "b 10", "b 93", "b 93", "b 11"];
+  const messages = ["a 91", "b 92", "b 10", "b 93", "b 94", "b 11"];
 
   test.each(["stays up", "is killed"])(
     "gets them in order, also when the daemon %s",
