@@ -113,6 +113,21 @@ test.each(["people", "rotas", "oncall", "tasks"])(
   },
 );
 
+test("users with the same permissions do not get each other's cached responses", async () => {
+  const guest = { name: "guest", password: "long-enough", type: "normal" };
+  const permissions = ["team:db", "respond"];
+  await member.must("admin:long-enough", "POST /users", { ...guest, permissions });
+  const scopes = [];
+  for (const user of ["guest", "db"]) {
+    const credentials = `Basic ${btoa(`${user}:long-enough`)}`;
+    const headers = { Authorization: credentials, "Cache-Control": "max-age=1" };
+    const url = "http://localhost/kapacitor/v1/oncall?rota=web";
+    const { rotas } = await (await member.app.handle(new Request(url, { headers }))).json();
+    scopes.push(rotas[0]["may-swap"]);
+  }
+  expect(scopes).toEqual(["none", "own"]);
+});
+
 test.each([
   ["POST /backtests", { script: script(".exec('/bin/true')") }],
   ["POST /backtests/case", { script: script("|sideload().source('file:///data').order('a.yml')") }],

@@ -1,11 +1,10 @@
 /**
- * A short-lived response cache, so that a hundred open browser tabs cost little more than one.
+ * A short-lived response cache, so that a user's open browser tabs cost little more than one.
  *
  * Clients opt in with `Cache-Control: max-age=1`. Those responses have an `ETag`, and a matching
  * `If-None-Match` gets 304. Other clients bypass the cache.
  */
 
-import { canSeeSecrets, isTeamPermission } from "#auth/permissions.ts";
 import type { Clock } from "#lib/clock.ts";
 import { RESPONSE_CACHE_ENTRIES_MAX, RESPONSE_CACHE_MS } from "../limits.ts";
 import { NO_COMPRESSION, textResponse } from "../response.ts";
@@ -20,7 +19,7 @@ interface CachedResponse {
 
 export class ResponseCache {
   readonly #clock: Clock;
-  /** Keyed by URL and by whether secrets are redacted. */
+  /** Keyed by user and URL, because secrets and permitted actions depend on who asks. */
   readonly #entries = new Map<string, Promise<CachedResponse>>();
 
   constructor(clock: Clock) {
@@ -71,7 +70,5 @@ async function read(make: () => Response | Promise<Response>): Promise<CachedRes
 }
 
 function keyOf({ uri, search, user }: RouteRequest): string {
-  // A team sees the secrets of its own definitions.
-  const scope = canSeeSecrets(user) ? "*" : user.permissions.filter(isTeamPermission).join();
-  return `${scope} ${uri}?${search}`;
+  return `${JSON.stringify(user)} ${uri}?${search}`;
 }
