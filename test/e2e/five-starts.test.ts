@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { initialConfig, PACKAGED } from "#cli/init/initial-config.ts";
 import { BINARY, freePort, until } from "#scripts/lab/lab.ts";
+import { actAsOperator } from "#scripts/lab/operator.ts";
 import { missingProgram, programPath } from "#scripts/lab/real-server.ts";
 import { run } from "#scripts/packages/run.ts";
 
@@ -107,6 +108,7 @@ for (const [name, fileOf] of Object.entries(FILES))
       const start = async () => {
         daemon = Bun.spawn([BINARY, "kapacitord", ...flags], { env, cwd: home, stderr: "ignore" });
         await until("the server responds", () => Bun.spawnSync([BINARY, "ping"], { env }).success);
+        actAsOperator(ports[0], env.KAPACITOR_DATA_DIR);
       };
       /** Hosts report every half second, until the receivers have got these lines. */
       const reportUntil = (lines, ...wanted) =>

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Member } from "../../scripts/lab/lab.ts";
+import { operatorToken } from "../../scripts/lab/operator.ts";
 import { exchange } from "./clients/raw.ts";
 
 let directory = "";
@@ -23,7 +24,9 @@ afterAll(async () => {
 const HOST = "Host: x\r\n";
 
 async function send(text: string) {
-  const { head, body } = await exchange(member.apiPort, Buffer.from(text));
+  const credentials = `Authorization: Bearer ${operatorToken(member.dataDir)}\r\n`;
+  const request = text.replace(HOST, HOST + credentials);
+  const { head, body } = await exchange(member.apiPort, Buffer.from(request));
   return { status: Number(head[0]?.split(" ")[1]), text: body.toString() };
 }
 

@@ -179,7 +179,7 @@ test.each([
     await respond(t, "ack", { duration: "3s" });
     await until(
       "the expiry",
-      () => t.slack.edits.length >= editCount + 2 && !textOf(root).includes("Acknowledged by"),
+      () => t.slack.edits.length >= editCount + 2 && !textOf(root).includes("Snoozed by"),
     );
     expect([labelsOf(root), textOf(root).includes("Acknowledged by")]).toEqual([
       ["Acknowledge", "Silence", SNOOZE],
@@ -195,7 +195,7 @@ test("an edit keeps a silence in the message, and shows an expiry during a resta
   await t.slack.click(root, "Silence", ANNA.slack);
   await offers(root, "Acknowledge", SNOOZE);
   await respond(t, "ack", { duration: "4s" });
-  await shows(root, /Acknowledged by Anna[\s\S]*Silenced by Anna until/);
+  await shows(root, /Snoozed by Anna[\s\S]*Silenced by Anna until/);
   await t.daemon.restart();
   await offers(root, "Acknowledge", SNOOZE);
   expect(textOf(root)).toMatch(/has ended[\s\S]*Silenced by Anna until/);

@@ -54,11 +54,11 @@ test.each([
     settings: INIT,
     hasRoutes: true,
     expected: {
-      bare: "anna",
-      named: "handler route",
+      bare: "anna slack",
+      named: "handler route slack",
       same: "handler route",
       inline: "inline slack",
-      yaml: "anna",
+      yaml: "anna slack",
     },
   },
   {

@@ -107,6 +107,8 @@ async function reachPagedRota({ api, check, choose, fill, follow, got, hook, pag
   await follow("New rule");
   // No Prometheus runs at the default address, so the form must stay with incoming points.
   await (await metrics).finished();
+  const measurement = page.getByLabel("Measurement", { exact: true });
+  await until("the form's defaults", async () => (await measurement.inputValue()) === "cpu");
   await fill("Measurement", "disk");
   await fill("Field", "used");
   await choose("Severity", "warning");

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { starterRuleFile } from "#rules/prometheus/starter-rules.ts";
 import { BINARY, freePort, runWhileServing, until, Webhook } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
+import { actAsOperator } from "#scripts/lab/operator.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import { prometheusMissing, promtool } from "#test/support/prometheus/real-prometheus.ts";
 
@@ -103,6 +104,7 @@ test.skipIf(missing !== undefined)(
     expect(await init.exited).toBe(0);
     expect(printed).toContain("Prometheus has hosts (job my.host's) and probes (job sites)");
     webhook.received.length = 0;
+    actAsOperator(Number(api.split(":")[1]), env.KAPACITOR_DATA_DIR);
     await runWhileServing("-url", `http://${api}`, "apply", "-strict-all", alerts);
 
     let rules = [];

@@ -65,7 +65,7 @@ slow.each(Object.keys(DEPLOYMENTS))(
     set.writeConfig("renamed");
     for (const pod of set.pods) {
       expect((await pod.request("/-/reload", "POST")).status).toBe(200);
-      expect(await pod.get("/api/v2/receivers")).toContainEqual({ name: "renamed" });
+      expect((await pod.get("/api/v2/receivers")).map(({ name }) => name)).toContain("renamed");
     }
     await set.settled(["Late", "Muted"]);
   },
