@@ -8,7 +8,7 @@ describe("a target file", () => {
   test.each([
     ["a.yml", "", []],
     ["a.yml", "# - targets: [a:1]", []],
-    ["a.json", " \n", []],
+    ["a.json", "[]\n", []],
     ["a.yml", "- targets:\n  labels:", [{ targets: [], labels: {} }]],
     ["a.yml", "- labels: {dc: x}", [{ targets: [], labels: { dc: "x" } }]],
     [
@@ -23,6 +23,10 @@ describe("a target file", () => {
     ],
   ])("%s with %j is valid", (path, text, groups) => {
     expect(parseTargetFile(text, path)).toEqual(groups);
+  });
+
+  test("an empty JSON file is rejected, so that its targets stay while it is written", () => {
+    expect(() => parseTargetFile("", "a.json")).toThrow("JSON");
   });
 
   test.each([

@@ -52,7 +52,7 @@ async function textOf(path: string): Promise<string> {
   try {
     return readUserText(await readFile(path), path);
   } catch (error) {
-    if (errorCode(error) === "ENOENT" && existsSync(dirname(path))) return "";
+    if (errorCode(error) === "ENOENT" && existsSync(dirname(path))) return "[]";
     throw error;
   }
 }
@@ -66,9 +66,11 @@ export function parseTargetFile(text: string, path: string): readonly TargetGrou
 
 const asWritten = (value: unknown, text: string): unknown => (value === null ? null : text);
 
-/** The YAML parser also reads JSON, but takes seconds for a large list. */
+/**
+ * The YAML parser also reads JSON, but takes seconds for a large list. An empty file is invalid, as
+ * in Prometheus, because `generate > targets.json` leaves it empty for a while.
+ */
 function jsonOf(text: string): unknown {
-  if (text.trim() === "") return null;
   const read = parseJson(text);
   if (!read.ok) throw new Error(read.error);
   return read.value;

@@ -16,6 +16,8 @@ export interface RetiredTargetsDeps {
 export class RetiredTargets {
   readonly #deps: RetiredTargetsDeps;
   readonly #timers = new Set<Cancel>();
+  /** The timer of each target's latest removal. A target that has returned in between waits anew. */
+  readonly #latest = new Map<string, Cancel>();
 
   constructor(deps: RetiredTargetsDeps) {
     this.#deps = deps;
@@ -25,9 +27,12 @@ export class RetiredTargets {
   add(dbrp: Dbrp, targets: readonly TargetTags[], waitMs: number): void {
     if (targets.length === 0) return;
     const { clock, current, endGroups } = this.#deps;
+    const keyOf = (tags: TargetTags): string => JSON.stringify([dbrp.db, dbrp.rp, ...tags]);
     const cancel = clock.after(waitMs, () => {
       this.#timers.delete(cancel);
-      const [findRetired, findCurrent] = [finderOf(targets), finderOf(current(dbrp))];
+      const due = targets.filter((tags) => this.#latest.get(keyOf(tags)) === cancel);
+      for (const tags of due) this.#latest.delete(keyOf(tags));
+      const [findRetired, findCurrent] = [finderOf(due), finderOf(current(dbrp))];
       endGroups(dbrp, (group) => {
         const tags = findCurrent(group) ? undefined : findRetired(group);
         return (
@@ -36,6 +41,7 @@ export class RetiredTargets {
       });
     });
     this.#timers.add(cancel);
+    for (const tags of targets) this.#latest.set(keyOf(tags), cancel);
   }
 
   close(): void {

@@ -8,6 +8,8 @@ import { loadConfig } from "#config/load.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { openScrapers } from "#ingest/inputs/scrapers.ts";
+import { RetiredTargets } from "#ingest/prometheus/retired-targets.ts";
+import { VirtualClock } from "#lib/clock.ts";
 import { Closers } from "#lib/closers.ts";
 import { logTo, silentLog } from "#lib/log.ts";
 import { readChunk } from "#test/ingest/support/sent-points.ts";
@@ -225,6 +227,21 @@ test("a file that is empty only for a moment ends no alert", async () => {
   await runUntil("the target is back", () => counters().targets === 1, 100);
   await scrapeMore();
   expect(messages()).toEqual([DOWN]);
+});
+
+test("a target that is dropped again gets the whole wait again", () => {
+  const clock = new VirtualClock();
+  const ended = [];
+  const group = { dimensions: { tagNames: ["instance"] }, tagValues: ["web1"] };
+  const endGroups = (_dbrp, messageOf) => messageOf(group) && ended.push(clock.monoMs());
+  const retired = new RetiredTargets({ clock, current: () => [], endGroups });
+  const startMs = clock.monoMs();
+  for (let i = 0; i < 2; i++) {
+    retired.add({ db: "db", rp: "rp" }, [new Map([["instance", "web1"]])], 20_000);
+    clock.advance(16_000);
+  }
+  clock.advance(60_000);
+  expect(ended).toEqual([startMs + 36_000]);
 });
 
 test.each([
