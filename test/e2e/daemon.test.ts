@@ -2,6 +2,7 @@
 
 import { afterEach, describe, expect, test } from "bun:test";
 import {
+  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -145,6 +146,27 @@ describe("the daemon", () => {
     }
     daemon.kill("SIGTERM");
     expect(await daemon.exited).toBe(0);
+  });
+
+  test("runs backtests when it is a copy with the name kapacitord", async () => {
+    const path = directory();
+    const member = await open(path);
+    await member.kill("SIGTERM");
+    const [copy, script] = [join(path, "kapacitord"), join(path, "a.tick")];
+    copyFileSync(BINARY, copy);
+    writeFileSync(
+      script,
+      'dbrp "db"."rp"\nstream|from()|alert().id(\'hot\').crit(lambda: "v" > 1)',
+    );
+    const daemon = Bun.spawn([copy, "-config", member.configPath], { stderr: "ignore" });
+    undo.push(() => daemon.kill("SIGKILL"));
+    const kapacitor = (...words) => cli("kapacitor", "-url", member.url, ...words);
+    await until("the API responds", () => kapacitor("ping").code === 0);
+    await fetch(`${member.url}/write?db=db&rp=rp`, { method: "POST", body: "m v=2" });
+    await until("the backtest has the alert", () => {
+      const { stdout, stderr } = kapacitor("backtest", script, "-since", "1h");
+      return stdout.includes("hot") || stdout + stderr;
+    });
   });
 
   test("keeps the lock and the log that a wrapper has opened for it", async () => {

@@ -1,6 +1,6 @@
 /** Builds the command that starts this program again as another process. */
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 declare const BUILD_BUNDLED: boolean | undefined;
 
@@ -14,5 +14,8 @@ export function thisProgram(): readonly string[] {
     return [...runtime, join(import.meta.dir, "../../main.ts")];
   }
   const [, script = ""] = process.argv;
-  return script.startsWith("/$bunfs/") ? [process.execPath] : [...runtime, script];
+  if (!script.startsWith("/$bunfs/")) return [...runtime, script];
+  // The name of a copy, such as `kapacitord`, would select its role.
+  const isRenamed = basename(process.execPath) !== "kapacitor";
+  return isRenamed ? [process.execPath, "--called-as=kapacitor"] : [process.execPath];
 }
