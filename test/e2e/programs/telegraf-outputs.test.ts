@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { expected, point, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { freePort, mustRun, until } from "#scripts/lab/lab.ts";
 import { startLone } from "#scripts/lab/lone-daemon.ts";
+import { withOperatorToken } from "#scripts/lab/operator.ts";
 import { startRelay, startTelegraf, telegrafMissing } from "#scripts/lab/real-telegraf.ts";
 import { cleanUp, openDirectory, undo } from "../influxdb/influx-lab.ts";
 
@@ -293,7 +294,8 @@ stream|from().groupBy('host')|alert().id('{{ index .Tags "host" }}').crit(lambda
   interval = "1s"
   flush_interval = "1s"
 [[inputs.kapacitor]]
-  urls = ["${server.at(0).process.url}/kapacitor/v1/debug/vars"]
+  urls = ["${withOperatorToken(server.at(0).process.url)}/kapacitor/v1/debug/vars"]
+  tagexclude = ["url"]
 [[outputs.file]]
   files = ["${file}"]`);
     undo.push(() => telegraf.close());
@@ -304,6 +306,7 @@ stream|from().groupBy('host')|alert().id('{{ index .Tags "host" }}').crit(lambda
     expect(lines()).toMatch(/^kapacitor_ingress,.*measurement=m.* points_received=1\b/m);
     expect(lines()).toMatch(/^kapacitor_nodes,.*kind=alert.*crits_triggered=1\b/m);
     expect(lines()).toMatch(/^kapacitor_nodes,.*avg_exec_time_ns=\d+i/m);
+    expect(lines()).not.toContain("operator:");
     expect(telegraf.log()).not.toMatch(/ E! /);
   });
 });
