@@ -101,7 +101,7 @@ export const SECRET_FILE_MAX = 1_048_576;
 
 /** How long a notification waits for its chart, if the chart cannot be added later. */
 export const CHART_WAIT_MS = 2_000;
-/** How long a handler sends no charts after its service has rejected one. */
+/** How long a handler sends no charts after a notification with one has failed. */
 export const CHART_PAUSE_MS = 3_600_000;
 
 /** Slack allows about 50 edits a minute. A Telegram group shares its 20 requests with the alerts. */

@@ -51,9 +51,11 @@ test("a page waits two seconds for its chart, and then leaves without it", async
 });
 
 test.each([
-  ["takes no attachments gets none for an hour", (chart) => chart, "C- - C-"],
-  ["rejects a page for another reason keeps getting charts", () => true, "C- C- C-"],
-])("a service that %s", async (_, rejects, expected) => {
+  ["takes no attachments gets none for an hour", (chart) => chart, "rejected", "C- - C-"],
+  ["rejects a page for another reason keeps getting charts", () => true, "rejected", "C- C- C-"],
+  ["cannot store attachments gets the retry without one", (chart) => chart, "retry", "C - C"],
+  ["has no quota for attachments gets the retry without one", (chart) => chart, "slower", "C - C"],
+])("a service that %s", async (_, fails, kind, expected) => {
   const clock = new VirtualClock({ ms: 0, ns: 0 });
   const send = chartSender({ clock, charts: {} });
   const requests = [];
@@ -62,7 +64,7 @@ test.each([
     let seen = "";
     await send(deliveryWith(chartOf([1, 3])), async (chart) => {
       seen += chart ? "C" : "-";
-      return rejects(chart) ? { kind: "rejected", error: "status 400" } : SENT;
+      return fails(chart) ? { kind, error: "failed" } : SENT;
     });
     requests.push(seen);
   }

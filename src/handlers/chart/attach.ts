@@ -54,9 +54,9 @@ export async function chartRequest(
 }
 
 /**
- * For any other service. If it rejects a notification, that is sent again without the chart. A
- * server that takes no attachments then gets none for a while, because each attempt counts toward its
- * rate limit.
+ * For any other service. If it rejects a notification, that is sent again without the chart. After
+ * a failure that the chart may have caused, the service gets none for a while, so that the retry
+ * gets through.
  */
 export function chartSender({ charts, clock }: Pick<HandlerServices, "charts" | "clock">) {
   let pausedUntilMs = Number.NEGATIVE_INFINITY;
@@ -66,10 +66,10 @@ export function chartSender({ charts, clock }: Pick<HandlerServices, "charts" | 
     const chart = await within(clock, CHART_WAIT_MS, imageOf(delivery));
     if (chart === undefined || isPaused()) return send();
     const outcome = await send(chart);
-    if (outcome.kind !== "rejected") return outcome;
-    const plain = await send();
-    if (plain.kind !== "rejected") pausedUntilMs = clock.monoMs() + CHART_PAUSE_MS;
-    return plain;
+    if (outcome.kind === "sent") return outcome;
+    const last = outcome.kind === "rejected" ? await send() : outcome;
+    if (last.kind !== "rejected") pausedUntilMs = clock.monoMs() + CHART_PAUSE_MS;
+    return last;
   };
 }
 
