@@ -45,7 +45,10 @@ export function openSubscriptions(
     sections: withProtocols(config),
     isAssumed: !run.isConfigured("influxdb") && overrides.changed("influxdb").size === 0,
     isNeeded: () =>
-      [...engine.replicas.tasks()].some(({ definition }) => definition.type === "stream"),
+      [...engine.replicas.tasks()].some(
+        ({ definition: { type, dbrps } }) =>
+          type === "stream" && dbrps.some(({ db }) => db !== config.stats.database),
+      ),
     identity: { serverId: identity.serverId, clusterId: () => identity.clusterId },
     ...own,
     ...(config.hostname === "localhost" &&

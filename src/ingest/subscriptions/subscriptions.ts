@@ -56,7 +56,7 @@ export interface SubscriptionsOptions {
    * then not an error.
    */
   readonly isAssumed?: boolean;
-  /** False while no stream rule runs, so that a refusal harms nothing. */
+  /** False while no stream rule reads outside data, so that a refusal harms nothing. */
   readonly isNeeded?: () => boolean;
   readonly identity: SubscriptionIdentity;
   /** The global `hostname`. */
