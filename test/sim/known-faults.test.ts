@@ -38,6 +38,23 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
     ["2 lost, 0 false: threshold-inline b", "2 lost, 0 false: threshold b"],
   ],
   [
+    "a moving average raises a false alert after one member was cut off and the other paused",
+    "reference/outage 364887414 --members 2",
+    [
+      "0 lost, 2 false: average-inline b",
+      "0 lost, 2 false: average b",
+      "0 lost, 3 false: average-inline a",
+      "0 lost, 3 false: average a",
+      "0 lost, 2 false: average-inline c",
+      "0 lost, 2 false: average c",
+    ],
+  ],
+  [
+    "overloaded members skip a warning before a recovery",
+    "reference/overload 364887292 --members 2",
+    ["1 lost, 0 false: counted2-inline b", "1 lost, 0 false: counted2 b"],
+  ],
+  [
     "a reply to a replaced process exceeds udp-packet-max",
     "cluster/membership 110163",
     ["A6 at 16.919 s, member 0: datagram of 553 bytes"],
