@@ -130,6 +130,6 @@ if (import.meta.main) {
   console.log(`${built.path} ${(built.bytes / 1e6).toFixed(1)} MB`);
   if (flags.has("--pictures")) {
     const { takeScreenshots: takePictures } = await import("./lib/pictures.ts");
-    console.log((await takePictures()).join("\n"));
+    console.log((await takePictures(built.path)).join("\n"));
   }
 }

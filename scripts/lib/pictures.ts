@@ -11,9 +11,9 @@ const WIDTH = 1280;
 const SCALE = 1.5;
 const QUALITY = 75;
 
-export async function takeScreenshots(): Promise<readonly string[]> {
+export async function takeScreenshots(binary: string): Promise<readonly string[]> {
   if (CHROMIUM === null) throw new Error("chromium is not installed");
-  await using tour = await startTour();
+  await using tour = await startTour({ program: [binary] });
   await using browser = await openBrowser();
   const page = await browser.newPage({ deviceScaleFactor: SCALE, colorScheme: "light" });
   const open = async (url: string, height: number): Promise<void> => {
