@@ -1,12 +1,13 @@
 /** The section of a scraper and the labels of a target decide on the requests to the target. */
 
-import { afterEach, expect, test } from "bun:test";
+import { afterEach, expect, spyOn, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadConfig } from "#config/load.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import { systemClock } from "#daemon/process/system.ts";
+import { TargetFiles } from "#ingest/discovery/files.ts";
 import { openScrapers } from "#ingest/inputs/scrapers.ts";
 import { RetiredTargets } from "#ingest/prometheus/retired-targets.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -179,9 +180,13 @@ discoverer-id = "${id}"`;
   t.start("t", `${recipe}.topic('x')`);
   const parts = { clock: t.clock, log: silentLog, engine: t.engine };
   const scrapers = await openScrapers(overrides, parts, closers);
-  const runUntil = (what, isDone, stepMs = 5_000) =>
-    until(what, () => {
-      t.clock.advance(stepMs);
+  const reads = spyOn(TargetFiles.prototype, "find");
+  closers.push(() => reads.mockRestore());
+  const runUntil = (what, isDone) =>
+    until(what, async () => {
+      t.clock.advance(5_000);
+      // The virtual clock must not outrun the reading of the real file.
+      await Promise.allSettled(reads.mock.results.map(({ value }) => value));
       return isDone();
     });
   const counters = () => scrapers.statistics()[0].values;
@@ -223,8 +228,7 @@ test("a file that is empty only for a moment ends no alert", async () => {
   writeFileSync(path, "");
   await runUntil("the target is dropped", () => counters().targets === 0);
   writeFileSync(path, listed);
-  // The virtual clock must not outrun the reading of the real file.
-  await runUntil("the target is back", () => counters().targets === 1, 100);
+  await runUntil("the target is back", () => counters().targets === 1);
   await scrapeMore();
   expect(messages()).toEqual([DOWN]);
 });
