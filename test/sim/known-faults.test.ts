@@ -117,7 +117,7 @@ const KNOWN_FAULTS: readonly (readonly [fault: string, replay: string, violation
   [
     "an overloaded member's old level is taken for a slow clock, and sent again",
     "reference/overload 500027",
-    ["0 lost, 2 false: total "],
+    ["0 lost, 2 false: total-inline ", "0 lost, 2 false: total "],
   ],
   [
     "a person who was paged early after a network outage is paged again at their turn",
