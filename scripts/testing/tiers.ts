@@ -154,13 +154,15 @@ export function isRealTime(batch: readonly string[]): boolean {
 
 /**
  * These run one at a time, because other tests would starve them. They wait for a backtest, whose
- * process has a low priority, or need 75 alerts to arrive within a `group_wait` of two seconds.
+ * process has a low priority, or need 75 alerts to arrive within a `group_wait` of two seconds, or
+ * need starting members to meet within the five seconds after which each sends by itself.
  */
 const ALONE: readonly string[] = [
   "test/e2e/chat/charts.test.ts",
   "test/e2e/pages/messages.test.ts",
   "test/e2e/pages/paging-defaults.test.ts",
   "test/e2e/pages/rule-file-editor.test.ts",
+  "test/released/data.test.ts",
 ];
 
 export function runsAlone(batch: readonly string[]): boolean {
