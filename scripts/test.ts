@@ -21,6 +21,7 @@ import {
 } from "./testing/schedule.ts";
 import {
   batchesOf,
+  changesNetwork,
   hasRepeats,
   isRealTime,
   isSeeded,
@@ -169,8 +170,11 @@ async function runOnce(): Promise<void> {
     if (batch.some(needsBinary) && !(await built)) return;
     record(await runBatch(batch, { isDefaultTier, isFullSize }));
   };
-  const ordinary = batches.filter((batch) => !isRealTime(batch) && !runsAlone(batch));
+  const ordinary = batches.filter(
+    (batch) => !changesNetwork(batch) && !isRealTime(batch) && !runsAlone(batch),
+  );
   await inParallel(readyFirst(ordinary), workers, run);
+  await inParallel(batches.filter(changesNetwork).values(), workers, run);
   for (const batch of batches.filter(runsAlone)) await run(batch);
   await inParallel(batches.filter(isRealTime).values(), workers, run);
 }

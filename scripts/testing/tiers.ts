@@ -158,6 +158,8 @@ export function isRealTime(batch: readonly string[]): boolean {
  * need starting members to meet within the five seconds after which each sends by itself.
  */
 const ALONE: readonly string[] = [
+  // It has both a browser and a network lab.
+  "test/docs/production.test.ts",
   "test/e2e/chat/charts.test.ts",
   "test/e2e/pages/messages.test.ts",
   "test/e2e/pages/paging-defaults.test.ts",
@@ -169,11 +171,30 @@ export function runsAlone(batch: readonly string[]): boolean {
   return batch.some((file) => ALONE.includes(file));
 }
 
+/**
+ * These add an interface to the machine with `NetLab`. Chromium then aborts its requests with
+ * ERR_NETWORK_CHANGED, so they run after the tests that have a browser.
+ */
+const NETWORK_LABS: readonly string[] = [
+  "test/e2e/fault/cut-pair.test.ts",
+  "test/e2e/fault/doctor.test.ts",
+  "test/e2e/fault/escalation.test.ts",
+  "test/e2e/fault/partitions.test.ts",
+  "test/e2e/fault/power-cut.test.ts",
+  "test/e2e/fault/returning-member.test.ts",
+  "test/packages/alertmanager/members.test.ts",
+  "test/packages/alertmanager/swap.test.ts",
+  "test/packages/kubernetes.test.ts",
+];
+
+export function changesNetwork(batch: readonly string[]): boolean {
+  return batch.some((file) => NETWORK_LABS.includes(file));
+}
+
 export function testFiles(): readonly string[] {
   const files = [...new Bun.Glob("test/**/*.test.{ts,tsx}").scanSync()].sort();
-  const missing = [...MAIN_JOBS, ...SLOW, ...OWN_PROCESS, ...REAL_TIME, ...ALONE].filter(
-    (file) => !files.includes(file),
-  );
+  const listed = [MAIN_JOBS, SLOW, OWN_PROCESS, REAL_TIME, ALONE, NETWORK_LABS].flat();
+  const missing = listed.filter((file) => !files.includes(file));
   if (missing.length > 0) throw new Error(`tiers.ts lists missing files: ${missing.join(", ")}`);
   return files;
 }
