@@ -135,9 +135,9 @@ export class DataLevels {
     const all = points.some((point) => evaluator.lacking(point) !== 0)
       ? momentsOf(points, evaluator).map((lines) => this.#ofMoment(lines, current))
       : points.map((point) => this.#ofPoint(point, current));
-    // With `.missingData()`, data is missing only if no point of the batch has it.
-    const backed = this.#options.missingData && all.filter(({ isAssumed }) => !isAssumed);
-    const counted = backed?.length ? backed : all;
+    // Data is missing only if no point of the batch has it.
+    const backed = all.filter((one) => !this.#isUnknown(one.level, one));
+    const counted = backed.length > 0 ? backed : all;
     const { level, point, isAssumed } = counted.reduce((a, b) => (b.level > a.level ? b : a));
     const lowest = counted.reduce((a, b) => (b.level < a.level ? b : a));
     const fault = counted.some((one) => one.fault === undefined) ? undefined : lowest.fault;
@@ -176,8 +176,9 @@ export class DataLevels {
     known: AlertGroup,
     level: Level,
     point: Point,
-    { fault, isAssumed }: Pick<BatchReading, "fault" | "isAssumed"> = this.#evaluator,
+    evidence: Evidence = this.#evaluator,
   ): Reading | undefined {
+    const { fault } = evidence;
     if (fault === undefined) {
       known.lastPoint = point;
       this.forget(known.group);
@@ -185,10 +186,15 @@ export class DataLevels {
     }
     this.#faults ??= this.#context.faults;
     this.#faults.set(known.group, point, fault);
-    const { missingData } = this.#options;
-    if (missingData === undefined || !isAssumed) return { level, point, missing: undefined };
-    if (missingData === "keep" || fault.state === "failing") return undefined;
+    if (!this.#isUnknown(level, evidence)) return { level, point, missing: undefined };
+    if (this.#options.missingData === "keep" || fault.state === "failing") return undefined;
     return { level, point, missing: fault.reason };
+  }
+
+  /** True if the level comes from `.missingData()`, or is only kept because of an error. */
+  #isUnknown(level: Level, { fault, isAssumed }: Evidence): boolean {
+    if (!isAssumed) return false;
+    return this.#options.missingData !== undefined || (fault?.state === "failing" && level !== OK);
   }
 
   /** Records why the conditions cannot use a point, without deciding a level. */
@@ -205,12 +211,15 @@ export class DataLevels {
   }
 }
 
-export interface BatchReading {
-  readonly level: Level;
-  readonly point: Point;
-  /** As in `LevelEvaluator`. */
+/** As in `LevelEvaluator`. */
+interface Evidence {
   readonly fault: Fault | undefined;
   readonly isAssumed: boolean;
+}
+
+export interface BatchReading extends Evidence {
+  readonly level: Level;
+  readonly point: Point;
 }
 
 /**

@@ -33,13 +33,17 @@ export function keepsLevel(index: number, current: Level): boolean {
   return index === START || index === current;
 }
 
-/** Without `.missingData()`, a level is not reached and a reset is allowed, as in upstream. */
+/**
+ * An error never ends the current level. Otherwise, without `.missingData()`, a level is not reached
+ * and a reset is allowed, as in upstream.
+ */
 export function assumedResult(
   index: number,
   current: Level,
   { state }: Fault,
   mode: MissingData | undefined,
 ): boolean {
+  if (state === "failing" && keepsLevel(index, current)) return true;
   const isLevel = index !== START && index < RESET;
   if (mode === undefined || (mode === "resolve" && state === "no-data")) return !isLevel;
   return (mode === "fire" && state === "no-data" && isLevel) || keepsLevel(index, current);

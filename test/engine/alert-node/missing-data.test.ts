@@ -151,16 +151,58 @@ describe("a series with one line", () => {
     expect(t.alerts.events.map(({ level }) => level)).toEqual([3, 0]);
   });
 
-  test.each(["keep", "fire", "resolve"])(
-    "keeps its level on a type error with '%s'",
+  test.each(["", ".missingData('keep')", ".missingData('fire')", ".missingData('resolve')"])(
+    "keeps its level on a type error with alert()%s",
     async (mode) => {
       const steps = [["load=30"], ['load="x"'], ["load=1"], ['load="x"']];
-      expect(await eventsOf(`${FROM}|${HIGH}.missingData('${mode}')`, steps)).toEqual([
-        "CRITICAL 10",
-        "OK 30",
-      ]);
+      expect(await eventsOf(`${FROM}|${HIGH}${mode}`, steps)).toEqual(["CRITICAL 10", "OK 30"]);
     },
   );
+});
+
+describe("a condition that fails", () => {
+  const RATIO = `alert().crit(lambda: 100 * "bad" / "all" > 50).topic('x')`;
+  const WINDOW = `${FROM}|window().period(20s).every(20s)`;
+  const [HIGHER, LOWER, IDLE] = [["bad=9i,all=10i"], ["bad=1i,all=10i"], ["bad=0i,all=0i"]];
+
+  test("raises no event until it can be evaluated again", async () => {
+    const steps = [IDLE, HIGHER, IDLE, IDLE, HIGHER, IDLE, LOWER];
+    expect(await eventsOf(`${FROM}|${RATIO}`, steps)).toEqual([
+      "CRITICAL 20",
+      "CRITICAL 50",
+      "OK 70",
+    ]);
+  });
+
+  test("does not let a lower level take over, but a higher one", async () => {
+    const script = `${FROM}|${HIGH}.warn(lambda: "up" > 5.0)`;
+    expect(await eventsOf(script, [["load=30,up=9"], ['load="x",up=9']])).toEqual(["CRITICAL 10"]);
+    expect(await eventsOf(script, [["load=1,up=9"], ['load=30,up="x"']])).toEqual([
+      "WARNING 10",
+      "CRITICAL 20",
+    ]);
+  });
+
+  test("does not keep another level from firing and resolving", async () => {
+    const script = `${FROM}|${HIGH}.warn(lambda: "up" > 5.0)`;
+    const steps = [['load="x",up=9'], ['load="x",up=1']];
+    expect(await eventsOf(script, steps)).toEqual(["WARNING 10", "OK 20"]);
+  });
+
+  test("does not hold an alert if it is only the reset condition", async () => {
+    const script = `${FROM}|${HIGH}.critReset(lambda: "up" < 2.0)`;
+    const steps = [['load=30,up="x"'], ['load=1,up="x"']];
+    expect(await eventsOf(script, steps)).toEqual(["CRITICAL 10", "OK 20"]);
+  });
+
+  test("keeps the level for a whole window, but not for a part of one", async () => {
+    const steps = [HIGHER, HIGHER, IDLE, IDLE, IDLE, LOWER, LOWER];
+    expect(await eventsOf(`${WINDOW}|${RATIO}`, steps)).toEqual(["CRITICAL 10", "OK 70"]);
+  });
+
+  test("does not start an alert that needs all points of a window", async () => {
+    expect(await eventsOf(`${WINDOW}|${RATIO}.all()`, [HIGHER, IDLE, LOWER])).toEqual([]);
+  });
 });
 
 test("an unknown value of missingData is rejected", () => {
