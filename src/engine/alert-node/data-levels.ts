@@ -135,7 +135,7 @@ export class DataLevels {
     const all = points.some((point) => evaluator.lacking(point) !== 0)
       ? momentsOf(points, evaluator).map((lines) => this.#ofMoment(lines, current))
       : points.map((point) => this.#ofPoint(point, current));
-    // Data is missing only if no point of the batch has it.
+    // The batch's level is unknown only if the level of every point is.
     const backed = all.filter((one) => !this.#isUnknown(one.level, one));
     const counted = backed.length > 0 ? backed : all;
     const { level, point, isAssumed } = counted.reduce((a, b) => (b.level > a.level ? b : a));

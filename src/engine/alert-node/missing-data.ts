@@ -34,8 +34,8 @@ export function keepsLevel(index: number, current: Level): boolean {
 }
 
 /**
- * An error never ends the current level. Otherwise, without `.missingData()`, a level is not reached
- * and a reset is allowed, as in upstream.
+ * An error in the current level's condition keeps that level. Otherwise, without `.missingData()`,
+ * a level is not reached and a reset is allowed, as in upstream.
  */
 export function assumedResult(
   index: number,
